@@ -42,8 +42,6 @@ public struct MemberCore: Automaton, Sendable {
         public var comparisonInterval: TimeSpan?
         /// The member has them do so once it has started.
         public var comparesAtStart = false
-        /// Whether the host calls `proposeExpiries`. Otherwise leases expire together, however many keys they have.
-        package var countsExpiringKeys: Bool = false
         /// How this member can be reached, for it to tell the cluster.
         public var name = ""
         public var clientURLs: [String] = []
@@ -101,11 +99,9 @@ public struct MemberCore: Automaton, Sendable {
     private var lastPublished = Instant.zero
     var nextLogRepairProposal: Instant = .zero
     var chosenAtLastBeat: Slot?
-    /// Set by the host before the start. Without it, the member notices no rollback of its data directory.
-    package var voteMemory: VoteMemory?
+    package var voteMemory: VoteMemory
     var nextVoteReminder: Instant = .zero
-    /// Set by the host. Without it, the member removes no voter and raises NOSPACE for any shortage of disk space.
-    package var supervision: Supervision?
+    package var supervision = Supervision()
     package internal(set) var participation: Participation = .full
 
     var now: Instant
@@ -113,12 +109,14 @@ public struct MemberCore: Automaton, Sendable {
     private var isCarryingOut = false
 
     /// `reader` sees what is applied.
-    public init(
-        settings: Settings, replica: Replica, applier: Applier, from reader: any OrderedReader, now: Instant
+    package init(
+        settings: Settings, replica: Replica, applier: Applier, voteMemory: VoteMemory,
+        from reader: any OrderedReader, now: Instant
     ) throws {
         self.settings = settings
         self.replica = replica
         self.applier = applier
+        self.voteMemory = voteMemory
         self.now = now
         proposals = ProposalTable(first: settings.firstNumber)
         leases = Leases(electionTimeout: settings.electionTimeout, firstNumber: settings.firstNumber)
@@ -235,7 +233,7 @@ public struct MemberCore: Automaton, Sendable {
         switch output {
         case .persist(let record):
             persisted += 1
-            voteMemory?.note(record)
+            voteMemory.note(record)
             if backlog.note(record, number: persisted, at: now) {
                 outputs.append(.report(.logBehind(true, bytes: backlog.bytes)))
             }
@@ -248,7 +246,7 @@ public struct MemberCore: Automaton, Sendable {
         case .apply(let first, let entries):
             applier.awaited = .numbers(proposals.numbers, of: me)
             applier.enqueue(first: first, entries)
-            voteMemory?.noteChosen(entries, from: first)
+            voteMemory.noteChosen(entries, from: first)
         case .answerRead(let id, let slot): onReadConfirmed(id, slot, &outputs)
         case .refuseRead(let id, let refusal): onReadRefused(id, refusal, &outputs)
         case .refuseProposal(let id, let refusal): onProposalRefused(id, refusal, &outputs)
@@ -257,7 +255,7 @@ public struct MemberCore: Automaton, Sendable {
         case .sendCheckpoint(let receiver): outputs.append(.sendCheckpoint(to: receiver))
         case .trim(let slot): outputs.append(.trim(before: slot))
         case .configurationChanged:
-            voteMemory?.onConfigurationChanged(replica, at: now)
+            voteMemory.onConfigurationChanged(replica, at: now)
             outputs.append(.membersChanged)
         case .retire: onRemoved(&outputs)
         case .reportContradiction(let process, let slot): onContradiction(process, slot, &outputs)
@@ -297,7 +295,7 @@ public struct MemberCore: Automaton, Sendable {
         if backlog.onDurable(upTo: record.rawValue, at: now) {
             outputs.append(.report(.logBehind(false, bytes: backlog.bytes)))
         }
-        voteMemory?.onDurable(upTo: record)
+        voteMemory.onDurable(upTo: record)
         step(.durable(upTo: record), &outputs)
         // A host that writes its log itself goes on to what is chosen by that in the same turn.
         if applier.hasWork { lookAround() }

@@ -100,7 +100,6 @@ import Testing
     @Test("a member with a full disk withdraws only while the others are a quorum")
     func fullDisk() throws {
         var desk = try MemberDesk(voters: [1, 2, 3])
-        desk.member.supervision = Supervision()
         func expect(_ participation: Participation, after input: MemberInput) {
             desk.tell(input)
             desk.beat()
@@ -110,10 +109,10 @@ import Testing
         expect(.aside, after: .reached([ProcessID(2), ProcessID(3)]))
         expect(.withdrawn, after: .logFull(true))
         expect(.withdrawn, after: .timerFired(.election))
-        #expect(desk.sent.isEmpty)
-        desk.member.supervision?.impairedPeers = [ProcessID(2)]
+        #expect(!desk.sent.contains { if case .replica = $0.message { true } else { false } })
+        desk.member.supervision.impairedPeers = [ProcessID(2)]
         expect(.full, after: .gathered)
-        desk.member.supervision?.areFilesMissing = true
+        desk.member.supervision.areFilesMissing = true
         expect(.withdrawn, after: .logFull(false))
     }
 

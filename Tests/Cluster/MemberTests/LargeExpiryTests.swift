@@ -9,15 +9,13 @@ import Testing
         desk.pass(span)
         desk.tell(.timerFired(.heartbeat))
         desk.beat()
-        var outputs: [MemberOutput] = []
-        if desk.member.glance.areExpiriesDue { desk.member.proposeExpiries(into: &outputs) { $1 } }
-        desk.carryOut(outputs)
         try desk.write()
     }
 
     @Test("is staged once, and withdrawn after an election", arguments: [false, true])
     func staged(isReelected: Bool) throws {
-        var desk = try MemberDesk { $0.countsExpiringKeys = true }
+        var desk = try MemberDesk()
+        desk.keysPerLease = SizeProbe.largeRows
         desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 2).command))
         try desk.write()
         for _ in 0..<3 { try beat(after: .seconds(4), at: &desk) }
@@ -31,7 +29,8 @@ import Testing
 
     @Test("leaves other ZooKeeper sessions the time in which they could not be resumed")
     func otherSessions() throws {
-        var desk = try MemberDesk { $0.countsExpiringKeys = true }
+        var desk = try MemberDesk()
+        desk.keysPerLease = SizeProbe.largeRows
         for milliseconds: Int64 in [2000, 6000] {
             desk.ask(.command(TreeCommand.openSession(milliseconds: milliseconds, password: []).command))
         }

@@ -14,14 +14,18 @@ struct MemberDesk {
     var sent: [(message: PeerMessage, to: ProcessID)] = []
     var reports: [MemberReport] = []
     var others: [MemberOutput] = []
+    /// How many keys the host finds on each expired lease.
+    var keysPerLease: Int = 0
     private var records: UInt64 = 0
 
+    /// - Parameter hasHeardPeers: whether members 2 to 4 have vouched for this one; see `VoteMemory`.
     init(
-        voters: [UInt64] = [1], store: MemoryStore = MemoryStore(), recovered: ReplicaDurableState? = nil,
+        process: UInt64 = 1, voters: [UInt64] = [1], store: MemoryStore = MemoryStore(),
+        recovered: ReplicaDurableState? = nil, hasHeardPeers: Bool = true,
         _ change: (inout MemberCore.Settings) -> Void = { _ in }
     ) throws {
         self.store = store
-        var replica = Replica.Settings(process: ProcessID(1))
+        var replica = Replica.Settings(process: ProcessID(process))
         replica.electionTimeout = .seconds(1)
         replica.heartbeatInterval = .milliseconds(100)
         let configuration = Configuration(voters: voters.map { ProcessID($0) })
@@ -30,15 +34,25 @@ struct MemberDesk {
         settings.peerURLs = ["http://one"]
         change(&settings)
         let now = now
+        var durable = recovered ?? ReplicaDurableState(storedUpTo: .zero, configuration)
+        let voteMemory = VoteMemory(stored: nil, settings: replica, run: 1, isCopy: false, recovered: &durable)
         member = try store.read { reader in
             try MemberCore(
-                settings: settings,
-                replica: Replica(
-                    settings: replica,
-                    recovered: recovered ?? ReplicaDurableState(storedUpTo: .zero, configuration)),
-                applier: Applier(from: reader), from: reader, now: now)
+                settings: settings, replica: Replica(settings: replica, recovered: durable),
+                applier: Applier(from: reader), voteMemory: voteMemory, from: reader, now: now)
         }
         tell(.start)
+        for peer: UInt64 in 2...4 where hasHeardPeers { try exchangeVoteReports(with: ProcessID(peer)) }
+    }
+
+    private mutating func exchangeVoteReports(with other: ProcessID) throws {
+        var peer = try MemberDesk(process: other.rawValue, voters: [1, other.rawValue], hasHeardPeers: false)
+        for _ in 0..<2 {
+            for case (.votes(let report), _) in peer.sent { tell(.received(.votes(report), from: other)) }
+            peer.sent = []
+            for case (.votes(let report), other) in sent { peer.tell(.received(.votes(report), from: member.me)) }
+        }
+        sent = []
     }
 
     mutating func tell(_ input: MemberInput) {
@@ -61,6 +75,10 @@ struct MemberDesk {
             }
         }
         if !isDurable { tell(.durable(upTo: RecordNumber(records))) }
+        guard member.glance.areExpiriesDue else { return }
+        var following: [MemberOutput] = []
+        member.proposeExpiries(into: &following) { [keysPerLease] in min(keysPerLease, $1) }
+        carryOut(following)
     }
 
     mutating func ask(_ request: ServiceRequest, token: UInt64 = 1) {

@@ -330,9 +330,11 @@ extension MemberDesk {
         let replica = Replica(
             settings: desk.member.replica.settings,
             recovered: ReplicaDurableState(storedUpTo: stored, Configuration(voters: [ProcessID(1)])))
+        let voteMemory: VoteMemory = desk.member.voteMemory
         desk.member = try desk.store.read {
             try MemberCore(
-                settings: settings, replica: replica, applier: Applier(from: $0), from: $0, now: now)
+                settings: settings, replica: replica, applier: Applier(from: $0), voteMemory: voteMemory,
+                from: $0, now: now)
         }
         var outputs: [MemberOutput] = []
         desk.member.step(.start, at: now, into: &outputs)

@@ -37,7 +37,7 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(sweep.statistics.points[.leaseExpired, default: 0] > 0)
         let ofStores: [MemberPoint] = [
             .storeMadeAnew, .syncFailed, .pointWithoutRoom, .copyCaughtUp, .copiedWhileAway, .switchPutOff,
-            .copyFailed,
+            .copyFailed, .commandPrepared,
         ]
         let ofCatalogs: [MemberPoint] = [.catalogSessionExpired, .delayPassed]
         let others: [MemberPoint] = [.readFromCache, .transactionRolledBack, .permissionDenied]

@@ -38,6 +38,14 @@ package struct SizeProbe {
     }
 }
 
+extension OrderedStore {
+    /// Returns 0 after a read error, which happens again when the command is applied and is handled there.
+    package func countRows(of probe: SizeProbe?, upTo limit: Int) -> Int {
+        guard let probe else { return 0 }
+        return (try? read { try probe.countRows(upTo: limit, in: $0) }) ?? 0
+    }
+}
+
 /// A state machine with commands whose work grows with the stored data. Later commands may overtake such a command.
 protocol StagingSpace: SendableMetatype {
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe?

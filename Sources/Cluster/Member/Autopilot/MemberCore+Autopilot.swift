@@ -7,17 +7,16 @@ import Replica
 extension MemberCore {
     /// At every beat.
     mutating func supervise(_ outputs: inout [MemberOutput]) {
-        guard let wanted: AutopilotSettings = supervision?.settings, !isStopping, !hasLogConflict else {
-            return
-        }
+        guard !isStopping, !hasLogConflict else { return }
+        let wanted: AutopilotSettings = supervision.settings
         updateParticipation(&outputs)
         declareBootstrapping(alone: wanted.bootstrapsAlone)
         guard replica.isLeader else { return }
         var autopilot: Autopilot =
-            supervision?.autopilot ?? Autopilot(wanted, electionTimeout: settings.electionTimeout)
+            supervision.autopilot ?? Autopilot(wanted, electionTimeout: settings.electionTimeout)
         autopilot.settings = wanted
         autopilot.observe(observations, chosen: replica.chosenUpTo, at: now)
-        supervision?.autopilot = autopilot
+        supervision.autopilot = autopilot
         guard participation == .full, replica.canReconfigure, replica.hasAppliedInherited,
             !transfer.isHandingOver
         else { return }
@@ -27,11 +26,11 @@ extension MemberCore {
     }
 
     func isAvailable(_ peer: ProcessID) -> Bool {
-        reached.contains(peer) && supervision?.impairedPeers.contains(peer) == false
+        reached.contains(peer) && !supervision.impairedPeers.contains(peer)
     }
 
     func isStableEnoughToVote(_ learner: ProcessID) -> Bool {
-        supervision?.settings.delaysPromotion != true || supervision?.autopilot?.isStable(learner) == true
+        !supervision.settings.delaysPromotion || supervision.autopilot?.isStable(learner) == true
     }
 
     private var observations: [Autopilot.Observation] {
@@ -45,8 +44,8 @@ extension MemberCore {
 
     /// True at most once a second, so that a proposal is rarely repeated while it is under way.
     private mutating func takeProposalTurn() -> Bool {
-        guard let next: Instant = supervision?.nextProposal, next <= now else { return false }
-        supervision?.nextProposal = now + .seconds(1)
+        guard supervision.nextProposal <= now else { return false }
+        supervision.nextProposal = now + .seconds(1)
         return true
     }
 
@@ -59,7 +58,7 @@ extension MemberCore {
             established: recorded, sparing: soleBootstrappers),
             takeProposalTurn()
         {
-            supervision?.events.append(.removesDeadVoter(dead))
+            supervision.events.append(.removesDeadVoter(dead))
             propose(.remove(dead), .own(.autopilot), &outputs)
         }
     }
@@ -89,19 +88,17 @@ extension MemberCore {
             let owner = ProcessID(alarm.member)
             let isRemoved: Bool =
                 !replica.configuration.isMember(owner) && applier.members.contains { $0.id == alarm.member }
-            let isOut: Bool = autopilot.isDead(owner) || supervision?.impairedPeers.contains(owner) == true
+            let isOut: Bool = autopilot.isDead(owner) || supervision.impairedPeers.contains(owner)
             guard isRemoved || isOut && !room.isWanting && hasAvailableQuorum(countingSelf: true),
                 takeProposalTurn()
             else { continue }
-            supervision?.events.append(.clearsAlarm(of: owner))
+            supervision.events.append(.clearsAlarm(of: owner))
             propose(LedgerCommand.setAlarm(alarm, raised: false), .autopilot)
         }
     }
 
     private mutating func followPriorities(_ autopilot: Autopilot, _ outputs: inout [MemberOutput]) {
-        guard !autopilot.settings.priorities.isEmpty, let state: Supervision = supervision,
-            state.nextPreference <= now
-        else { return }
+        guard !autopilot.settings.priorities.isEmpty, supervision.nextPreference <= now else { return }
         let members: [ServiceMember] = applier.members
         func priority(_ id: ProcessID) -> Int {
             autopilot.settings.priority(of: members.first { $0.id == id.rawValue }?.name ?? "")
@@ -110,11 +107,11 @@ extension MemberCore {
         else { return }
         // Each attempt pauses writes, so a preferred member that keeps losing the leadership is tried less and less often.
         let longest: TimeSpan = .seconds(300)
-        let doubled: TimeSpan = state.nextPreference + longest < now ? .zero : state.preferencePause * 2
+        let doubled: TimeSpan = supervision.nextPreference + longest < now ? .zero : supervision.preferencePause * 2
         let pause: TimeSpan = max(settings.electionTimeout * 5, min(doubled, longest))
-        supervision?.preferencePause = pause
-        supervision?.nextPreference = now + pause
-        supervision?.events.append(.prefersLeader(target))
+        supervision.preferencePause = pause
+        supervision.nextPreference = now + pause
+        supervision.events.append(.prefersLeader(target))
         step(.transferRequested(to: target), &outputs)
     }
 

@@ -15,7 +15,7 @@ extension MemberCore {
 
     /// Whether the other members go on without this one's disk.
     var isDiskDispensable: Bool {
-        room.isDiskShort && supervision != nil && hasAvailableQuorum(countingSelf: false)
+        room.isDiskShort && hasAvailableQuorum(countingSelf: false)
     }
 
     func hasAvailableQuorum(countingSelf: Bool) -> Bool {
@@ -27,22 +27,21 @@ extension MemberCore {
     }
 
     mutating func updateParticipation(_ outputs: inout [MemberOutput]) {
-        guard let state: Supervision = supervision else { return }
         // The only voter has nobody to leave the cluster to.
         let mustNotVote: Bool =
-            state.isRecovering || state.areFilesMissing && replica.configuration.voters != [me]
+            supervision.isRecovering || supervision.areFilesMissing && replica.configuration.voters != [me]
         var next: Participation = .full
         if mustNotVote || isDiskDispensable {
-            let since: Instant = state.asideSince ?? now
-            supervision?.asideSince = since
+            let since: Instant = supervision.asideSince ?? now
+            supervision.asideSince = since
             // A transfer pauses the writes for less time than an election.
             let isHandingOver: Bool = replica.isLeader && now < since + settings.electionTimeout
             next = (mustNotVote || room.isDiskFull) && !isHandingOver ? .withdrawn : .aside
         } else {
-            supervision?.asideSince = nil
-            supervision?.bytesWhileAside = 0
+            supervision.asideSince = nil
+            supervision.bytesWhileAside = 0
         }
-        if next != participation { supervision?.events.append(.participationChanged(next)) }
+        if next != participation { supervision.events.append(.participationChanged(next)) }
         participation = next
         if next == .aside { giveUpLeadership(&outputs) }
         followDisk(&outputs)
@@ -58,28 +57,27 @@ extension MemberCore {
 
     /// Notices the end of a shortage, and ends the alarm that it has caused.
     private mutating func followDisk(_ outputs: inout [MemberOutput]) {
-        guard let state: Supervision = supervision, replica.configuration.voters != [me] else { return }
+        guard replica.configuration.voters != [me] else { return }
         if room.isOverQuota {
-            supervision?.diskAlarmUntil = nil
+            supervision.diskAlarmUntil = nil
         } else if room.isDiskShort {
             // The member may have to catch up before it sees its own alarm.
-            supervision?.diskAlarmUntil = now + .seconds(60)
-        } else if let until: Instant = state.diskAlarmUntil, now < until {
+            supervision.diskAlarmUntil = now + .seconds(60)
+        } else if let until: Instant = supervision.diskAlarmUntil, now < until {
             setNoSpace(false, &outputs)
         }
-        guard room.isDiskShort, !room.isDiskFull, canReachLeader, state.nextDiskProbe <= now else { return }
+        guard room.isDiskShort, !room.isDiskFull, canReachLeader, supervision.nextDiskProbe <= now else { return }
         // The store and the WAL ask for disk space only when they write, and the cluster may be idle.
-        supervision?.nextDiskProbe = now + .seconds(2)
+        supervision.nextDiskProbe = now + .seconds(2)
         propose(ClusterSettings.emptyCommand, .publishMember)
     }
 
     /// Disks of one size fill together, and the peers' reports of that take a moment. Until then a heavy load must not
     /// use up the space that all of them have reserved for deletions.
     mutating func admitsWhileAside(bytes: Int) -> Bool {
-        guard let state: Supervision = supervision, now < (state.asideSince ?? now) + settings.electionTimeout
-        else { return true }
-        guard state.bytesWhileAside + bytes <= Self.unconfirmedBytesLimit else { return false }
-        supervision?.bytesWhileAside += bytes
+        guard now < (supervision.asideSince ?? now) + settings.electionTimeout else { return true }
+        guard supervision.bytesWhileAside + bytes <= Self.unconfirmedBytesLimit else { return false }
+        supervision.bytesWhileAside += bytes
         return true
     }
 }

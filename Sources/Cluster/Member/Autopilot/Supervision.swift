@@ -30,8 +30,6 @@ package struct Supervision: Sendable {
     var bytesWhileAside: Int = 0
     /// Until then, a NOSPACE alarm of this member counts as one that it raised for its disk.
     var diskAlarmUntil: Instant?
-
-    package init() {}
 }
 
 /// How far a member takes part in its cluster.

@@ -18,6 +18,7 @@ struct MemoryHost {
     private var records: UInt64 = 0
     private var timers: [(timer: ReplicaTimer, due: Instant)] = []
     private var now: Instant
+    private var finishedAttempt: Slot?
     private var hub: WatchHub
     private var watchOutputs: [WatchOutput] = []
 
@@ -41,11 +42,12 @@ struct MemoryHost {
         var settings = MemberCore.Settings(electionTimeout: limits.electionTimeout, firstNumber: 1)
         settings.limits = limits
         let applied = try store.read { Slot(try AppliedState.slot(in: $0)) }
-        let recovered = ReplicaDurableState(storedUpTo: applied, Configuration(voters: [Self.process]))
+        var recovered = ReplicaDurableState(storedUpTo: applied, Configuration(voters: [Self.process]))
+        let voteMemory = VoteMemory(stored: nil, settings: replica, run: 1, isCopy: false, recovered: &recovered)
         member = try store.read { reader in
             try MemberCore(
                 settings: settings, replica: Replica(settings: replica, recovered: recovered),
-                applier: Applier(families, from: reader), from: reader, now: now)
+                applier: Applier(families, from: reader), voteMemory: voteMemory, from: reader, now: now)
         }
         hub = WatchHub(revision: member.applier.ledger.revision, families: families)
         tell(.start)
@@ -80,9 +82,13 @@ struct MemoryHost {
             timers.removeAll { $0.timer == next.timer }
             tell(.timerFired(next.timer))
         }
-        let size = store.size
-        tell(.beat(.init(bytesInUse: size.inUse, bytesWrittenSincePoint: 0, isSpaceLow: false)))
-        write()
+        // Each beat ends one round of expired leases, and no later beat may come by itself.
+        var wereExpiriesDue: Bool
+        repeat {
+            tell(.beat(.init(bytesInUse: store.size.inUse, bytesWrittenSincePoint: 0, isSpaceLow: false)))
+            wereExpiriesDue = member.glance.areExpiriesDue
+            write()
+        } while wereExpiriesDue && !member.isStalledByFullDisk
     }
 
     mutating func execute(_ request: MemoryPort.Request, port: UInt64) {
@@ -91,7 +97,13 @@ struct MemoryHost {
             let client = ClientToken(port: port, token: token)
             // What is in memory keeps no room to spare.
             if case .defragment = request { return answer(client, .success(.done)) }
-            tell(.requested(request.naming(Self.process, shownAs: described.id), by: client))
+            if case .command(let payload) = request,
+                store.countRows(of: .forCommand(in: payload), upTo: SizeProbe.largeRows) == SizeProbe.largeRows
+            {
+                tell(.largeCommandRequested(payload, by: client))
+            } else {
+                tell(.requested(request.naming(Self.process, shownAs: described.id), by: client))
+            }
             tell(.gathered)
             write()
         case .watch(let request):
@@ -104,6 +116,10 @@ struct MemoryHost {
 
     private mutating func tell(_ input: MemberInput) {
         member.step(input, at: now, into: &outputs)
+        carryOutAll()
+    }
+
+    private mutating func carryOutAll() {
         let wanted = outputs
         outputs.removeAll(keepingCapacity: true)
         let before = records
@@ -126,14 +142,27 @@ struct MemoryHost {
         if records > before { tell(.durable(upTo: RecordNumber(records))) }
     }
 
+    private mutating func endTurn() {
+        // Nothing runs beside this host, so a staged command is not prepared and runs in place.
+        if let attempt: Slot = member.glance.stagingAttempt, attempt != finishedAttempt {
+            finishedAttempt = attempt
+            tell(.prepared(nil, attempt: attempt))
+        }
+        tell(.gathered)
+        guard member.glance.areExpiriesDue else { return }
+        member.proposeExpiries(into: &outputs) { [store] in store.countRows(of: .forLease($0), upTo: $1) }
+        carryOutAll()
+    }
+
     /// Lets the store do all that is due.
     private mutating func write() {
-        tell(.gathered)
+        endTurn()
         do {
             while member.glance.isBatchDue {
                 let batch = try store.write { try member.nextBatch(in: $0) }
                 tell(.applied(batch))
                 publish(batch)
+                endTurn()
             }
             while member.glance.isCompactionDue {
                 tell(.compacted(try store.write { try member.nextCompaction(in: $0) }))

@@ -31,6 +31,7 @@ public struct MemberGlance: Sendable {
     package fileprivate(set) var hasCompactionLeft: Bool = false
     /// The attempt at a staged command that the host is to run; see `Applier.prepareStaged`.
     package fileprivate(set) var stagingAttempt: Slot?
+    /// The host is to call `MemberCore.proposeExpiries`.
     package fileprivate(set) var areExpiriesDue: Bool = false
 
     public init() {}

@@ -8,7 +8,7 @@ public enum MemberInput: Sendable {
     /// The first input after creation or recovery.
     case start
     case requested(ServiceRequest, by: ClientToken)
-    /// A command that `SizeProbe` has found to be large. A host that sends this must follow `MemberGlance.stagingAttempt`.
+    /// A command that `SizeProbe` has found to be large.
     case largeCommandRequested(Payload, by: ClientToken)
     /// The host has finished an attempt at the staged command, with or without a result.
     case prepared(PreparedCommand?, attempt: Slot)

@@ -12,7 +12,7 @@ extension MemberCore {
         leadership.become(new, at: now)
         lookAround()
         if old == me { leases.demote() }
-        supervision?.autopilot = nil
+        supervision.autopilot = nil
         for process in transfer.takeFarewells(leader: new) {
             outputs.append(.send(.farewellAnswer, to: process, after: .none))
         }

@@ -74,15 +74,10 @@ extension MemberCore {
             // They are due again as soon as the staged command has been proposed.
             leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
         }
-        let expired: [LeaseID] = leases.takeExpired(leaseLeader, now: now)
-        if settings.countsExpiringKeys {
-            for lease: LeaseID in expired where !stagingQueue.isExpiring(lease) { expiries.add(lease) }
-            expiries.isDue = !expiries.isEmpty
-            return
+        for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !stagingQueue.isExpiring(lease) {
+            expiries.add(lease)
         }
-        guard !expired.isEmpty else { return }
-        for command in LedgerCommand.expiries(of: expired) { propose(command, .expireLeases) }
-        proposeGathered(&outputs)
+        expiries.isDue = !expiries.isEmpty
     }
 
     /// Leases are as the store has them: at start, and when a checkpoint has brought another store.

@@ -167,8 +167,7 @@ extension MemberCore {
     ) {
         let quota: Int = settings.limits.quotaBytes
         let isNearQuota: Bool = quota > 0 && countedBytes + 2 * backlogBytes > quota / 10 * 9
-        let isDiskNeeded: Bool =
-            store.isSpaceLow && (supervision == nil || !hasAvailableQuorum(countingSelf: false))
+        let isDiskNeeded: Bool = store.isSpaceLow && !hasAvailableQuorum(countingSelf: false)
         guard isNearQuota && backlogBytes > quota / 32 || isDiskNeeded && backlogBytes > 1 << 20,
             leader != nil, !isStopping, room.alarmIsDue(at: now)
         else { return }

@@ -8,7 +8,7 @@ extension MemberCore {
     private static let reminderInterval: TimeSpan = .seconds(10)
 
     /// The members may hold different acknowledged writes. This member serves nobody and leaves its store as it is.
-    var hasLogConflict: Bool { voteMemory?.record.conflict != nil }
+    var hasLogConflict: Bool { voteMemory.record.conflict != nil }
 
     /// The raised alarms. That of a conflict is not in the ledger, because a log that has forked cannot agree on one.
     var alarms: [Alarm] {
@@ -18,13 +18,13 @@ extension MemberCore {
     }
 
     mutating func exchangesVotes(with process: ProcessID) -> Bool {
-        participation != .withdrawn && voteMemory?.admits(process) ?? true
+        participation != .withdrawn && voteMemory.admits(process)
     }
 
     mutating func onVoteReport(_ report: VoteReport, from sender: ProcessID, _ outputs: inout [MemberOutput])
     {
-        guard let (finding, needsReply) = voteMemory?.receive(report, from: sender, replica) else { return }
-        voteMemory?.advance(replica, at: now)
+        let (finding, needsReply) = voteMemory.receive(report, from: sender, replica)
+        voteMemory.advance(replica, at: now)
         if needsReply { sendVoteReport(to: sender, &outputs) }
         switch finding {
         case .wentBack?: outputs.append(.fail(.wentBack(witness: sender)))
@@ -38,24 +38,24 @@ extension MemberCore {
 
     /// At the start, at every beat, and when a peer can be reached.
     mutating func reportVotes(_ outputs: inout [MemberOutput]) {
-        voteMemory?.advance(replica, at: now)
-        guard let receivers: [ProcessID] = voteMemory?.receiversDue(replica, at: now) else { return }
+        voteMemory.advance(replica, at: now)
+        let receivers: [ProcessID] = voteMemory.receiversDue(replica, at: now)
         for receiver: ProcessID in receivers { sendVoteReport(to: receiver, &outputs) }
         remindOperator(&outputs)
     }
 
     private mutating func sendVoteReport(to receiver: ProcessID, _ outputs: inout [MemberOutput]) {
-        guard let report: VoteReport = voteMemory?.report(to: receiver, at: now) else { return }
+        let report: VoteReport = voteMemory.report(to: receiver, at: now)
         outputs.append(.send(.votes(report), to: receiver, after: .none))
     }
 
     private mutating func remindOperator(_ outputs: inout [MemberOutput]) {
-        guard nextVoteReminder <= now, let memory: VoteMemory = voteMemory else { return }
-        if let conflict: LogConflict = memory.record.conflict {
+        guard nextVoteReminder <= now else { return }
+        if let conflict: LogConflict = voteMemory.record.conflict {
             outputs.append(.report(.logConflict(conflict)))
         } else {
-            let awaited: [ProcessID] = memory.awaited(by: replica)
-            guard memory.isUnconfirmedCopy, !awaited.isEmpty else { return }
+            let awaited: [ProcessID] = voteMemory.awaited(by: replica)
+            guard voteMemory.isUnconfirmedCopy, !awaited.isEmpty else { return }
             outputs.append(.report(.copyAwaits(awaited)))
         }
         nextVoteReminder = now + Self.reminderInterval

@@ -99,22 +99,19 @@ struct HostRecovery {
         settings.catchUpBytes = Int(Double(settings.catchUpBytes) * factor)
         settings.catchUpEntries = options.catchUpEntries
         settings.leaseReadsClockDriftPPM = options.leaseReadsClockDriftPPM
-        var voteMemory: VoteMemory?
-        if takesPart {
-            voteMemory = VoteMemory(
-                stored: VoteFile.read(from: directory), settings: settings, run: .random(in: .min ... .max),
-                isCopy: DirectoryOrigin.state(of: directory) == .copy, recovered: &durable)
-        }
+        // Without its files, the memory leaves the recovered state as it is.
+        let voteMemory = VoteMemory(
+            stored: takesPart ? VoteFile.read(from: directory) : nil, settings: settings,
+            run: .random(in: .min ... .max), isCopy: takesPart && DirectoryOrigin.state(of: directory) == .copy,
+            recovered: &durable)
         let replica = Replica(settings: settings, recovered: durable)
         member = try store.read { reader in
             var applier = try Applier(options.families, from: reader)
             applier.recording = ChangeRecording(
                 retention: options.historyRetention, keepsCommands: options.archive != nil)
-            var member = try MemberCore(
+            return try MemberCore(
                 settings: HostRecovery.memberSettings(options, identity), replica: replica,
-                applier: applier, from: reader, now: MonotonicClock.now())
-            member.voteMemory = voteMemory
-            return member
+                applier: applier, voteMemory: voteMemory, from: reader, now: MonotonicClock.now())
         }
     }
 
@@ -173,7 +170,6 @@ struct HostRecovery {
         settings.comparisonInterval = options.comparisonInterval
         settings.comparesAtStart = options.comparesAtStart
         settings.name = options.name
-        settings.countsExpiringKeys = true
         settings.clientURLs = options.advertiseClientURLs
         settings.peerURLs = identity.members.first { $0.id == identity.memberID }?.peerURLs
         if settings.peerURLs.map(ServiceMember.areUnreachable) == true {

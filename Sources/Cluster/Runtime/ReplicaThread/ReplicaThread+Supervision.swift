@@ -11,7 +11,7 @@ extension ReplicaThread {
 
     /// Before each beat, and whenever the links change.
     func updateSupervision() {
-        var supervision: Supervision = member.supervision ?? Supervision()
+        var supervision: Supervision = member.supervision
         let position: LogPosition? = member.glance.leader == nil ? member.logPosition : nil
         let isScanning: Bool = instruments.storage.isScanning
         options.control.state.withLock { (state: inout MemberControl.State) in
@@ -30,8 +30,8 @@ extension ReplicaThread {
 
     /// After each beat.
     func followSupervision() {
-        guard let supervision: Supervision = member.supervision else { return }
-        member.supervision?.events = []
+        let supervision: Supervision = member.supervision
+        member.supervision.events = []
         if supervision.isRecovering { return restartForRecovery() }
         for event: Supervision.Event in supervision.events { say(event) }
     }

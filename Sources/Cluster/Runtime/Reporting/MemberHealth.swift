@@ -30,7 +30,7 @@ final class MemberHealth: Sendable {
 
     func record(_ member: borrowing MemberCore, at now: Instant) {
         let (alarms, shortages): ([Alarm], [SpaceShortage]) = (member.glance.alarms, member.spaceShortages)
-        let isCopy: Bool = member.voteMemory?.isUnconfirmedCopy == true
+        let isCopy: Bool = member.voteMemory.isUnconfirmedCopy
         let votes: Bool = member.replica.takesPart
         hasSteppedAside.store(member.participation != .full, ordering: .relaxed)
         hasStalled.store(member.isStalledByFullDisk, ordering: .relaxed)

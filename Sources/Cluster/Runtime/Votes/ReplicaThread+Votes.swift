@@ -6,16 +6,15 @@ import WriteAheadLog
 
 // The host's part in noticing forgotten votes; see `VoteMemory`.
 extension ReplicaThread {
-    private var voteFile: VoteFile? {
-        member.voteMemory.map { VoteFile(formation: ownFormation.known?.nonce ?? 0, record: $0.record) }
+    private var voteFile: VoteFile {
+        VoteFile(formation: ownFormation.known?.nonce ?? 0, record: member.voteMemory.record)
     }
 
-    private var isDirectoryOriginal: Bool { member.voteMemory?.isUnconfirmedCopy == false }
+    private var isDirectoryOriginal: Bool { !member.voteMemory.isUnconfirmedCopy }
 
     func storeVotes() {
-        guard let file: VoteFile = voteFile else { return }
-        voteWriter.offer(file, isOriginal: isDirectoryOriginal, at: now)
-        member.voteMemory?.isRunStored = voteWriter.hasStored
+        voteWriter.offer(voteFile, isOriginal: isDirectoryOriginal, at: now)
+        member.voteMemory.isRunStored = voteWriter.hasStored
     }
 
     func storeVotesAndStop() { voteWriter.stop(with: voteFile, isOriginal: isDirectoryOriginal) }

@@ -9,18 +9,19 @@ extension MemberHost {
     /// As in the server, what a member remembers reaches its disk up to this much later.
     private static let storingInterval: TimeSpan = .seconds(1)
 
-    func recoverVotes(_ own: Replica.Settings, _ durable: inout ReplicaDurableState) -> VoteMemory? {
-        guard let files: VoteFiles.Files = settings.voteFiles?[identity.disk] else { return nil }
+    func recoverVotes(_ own: Replica.Settings, _ durable: inout ReplicaDurableState) -> VoteMemory {
+        let files: VoteFiles.Files = settings.voteFiles?[identity.disk] ?? VoteFiles.Files()
         return VoteMemory(
             stored: files.record, settings: own, run: lastNumber, isCopy: files.isCopy, recovered: &durable)
     }
 
     mutating func storeVotes() {
-        guard nextVoteStoring <= now, let memory: VoteMemory = member?.voteMemory else { return }
+        guard nextVoteStoring <= now, let files: VoteFiles = settings.voteFiles,
+            let memory: VoteMemory = member?.voteMemory
+        else { return }
         nextVoteStoring = now + Self.storingInterval
-        settings.voteFiles?[identity.disk] = VoteFiles.Files(
-            record: memory.record, isCopy: memory.isUnconfirmedCopy)
-        member?.voteMemory?.isRunStored = true
+        files[identity.disk] = VoteFiles.Files(record: memory.record, isCopy: memory.isUnconfirmedCopy)
+        member?.voteMemory.isRunStored = true
     }
 
     mutating func onVoteReport(_ bytes: [UInt8], from sender: ProcessID, _ outputs: inout [Output]) {

@@ -41,8 +41,12 @@ struct MemberHost: SimulatedProcess {
         var spotsProtocolPoints = false
         /// Nil in a run without a `DivergencePlan`.
         var origins: StoreOrigins?
-        /// Nil in a run with a `MemberFlaw`, whose members have no `VoteMemory`.
+        /// Nil in a run with a `MemberFlaw`. Its members store no `VoteRecord`, and so report no votes to each other.
         var voteFiles: VoteFiles?
+        /// Each row of the store counts as so many, so that the small commands of a run can be large ones.
+        var rowWeight: Int = 1
+        /// All members of a run share it.
+        var impaired = ImpairedMembers()
     }
 
     private static let beat = TimeSpan.milliseconds(100)
@@ -86,6 +90,8 @@ struct MemberHost: SimulatedProcess {
     /// The last step of the member has confirmed its copied store.
     var hasConfirmedCopy: Bool = false
     var nextVoteStoring: Instant = .zero
+    /// The latest attempt at a staged command. The member hears of its result when the timer fires.
+    var preparation: (attempt: Slot, result: PreparedCommand?)?
 
     // Points and checkpoints.
     var keeper: SimulatedKeeper
@@ -146,14 +152,13 @@ struct MemberHost: SimulatedProcess {
         found = records
         var own = settings.replica
         own.disk = settings.flaw == .emptyMembersVote ? nil : identity.disk
-        let voteMemory: VoteMemory? = recoverVotes(own, &durable)
+        let voteMemory: VoteMemory = recoverVotes(own, &durable)
         let replica = Replica(settings: own, recovered: durable)
         member = try candidate.layers.read { reader in
             try MemberCore(
-                settings: settings.member, replica: replica, applier: Applier(from: reader), from: reader,
-                now: .zero)
+                settings: settings.member, replica: replica, applier: Applier(from: reader),
+                voteMemory: voteMemory, from: reader, now: .zero)
         }
-        member!.voteMemory = voteMemory
     }
 
     // MARK: steps
@@ -192,7 +197,9 @@ struct MemberHost: SimulatedProcess {
     mutating func endTurn(_ outputs: inout [Output]) {
         tell(.gathered, &outputs)
         hasNewRead = false
+        proposeExpiriesWhenDue(&outputs)
         writeWhenDue(&outputs)
+        followStaging(&outputs)
         if log?.begin() == true { outputs.append(.useFiles) }
     }
 
@@ -228,11 +235,13 @@ struct MemberHost: SimulatedProcess {
             outputs.append(.setTimer(.beat, after: Self.beat...Self.beat))
             store.file.checksums.scrub()
             let layers = store.layers
+            updateSupervision()
             tell(
                 .beat(
                     .init(
                         bytesInUse: layers.size.inUse, bytesWrittenSincePoint: layers.bytesWrittenSincePoint,
                         isSpaceLow: layers.isSpaceLow, isBehind: layers.isBehind)), &outputs)
+            followSupervision(&outputs)
             watchPlace(.beat, &outputs)
             storeVotes()
         case .storeRepair: break
@@ -240,6 +249,7 @@ struct MemberHost: SimulatedProcess {
             isWriteAsked = false
             write(&outputs)
         case .batchBack: onBatchBack(&outputs)
+        case .prepared: onPrepared(&outputs)
         case .keeper: onKeeper(&outputs)
         case .sending(let process): onSendingTick(process, into: &outputs)
         case .receiving: onReceivingTick(into: &outputs)
@@ -262,6 +272,9 @@ struct MemberHost: SimulatedProcess {
                 retriable.append((client, request))
             }
             if member!.glance.leader == nil { pass(.heldForLeader, &outputs) }
+            if case .command(let payload) = request, isLarge(payload) {
+                return tell(.largeCommandRequested(payload, by: client), &outputs)
+            }
             tell(.requested(request, by: client), &outputs)
         case .change(let change, let client):
             if member!.glance.leader == nil { pass(.heldForLeader, &outputs) }

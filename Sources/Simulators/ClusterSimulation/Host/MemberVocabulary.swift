@@ -91,6 +91,8 @@ enum MemberTimer: Hashable, TraceValue {
     case apply
     /// A batch that went to another thread is applied.
     case batchBack
+    /// The attempt at a staged command has finished.
+    case prepared
     /// The store thread does what it was given.
     case keeper
     /// A checkpoint that came in is to be durable.
@@ -118,6 +120,7 @@ enum MemberTimer: Hashable, TraceValue {
         case .receiving: hash.combine(10)
         case .founding: hash.combine(11)
         case .storeRepair: hash.combine(12)
+        case .prepared: hash.combine(13)
         }
     }
 

@@ -14,6 +14,8 @@ package enum MemberPoint: String, Hashable, Sendable, CaseIterable {
     case waitedForDisk = "write waited until the disk had what was in memory"
     case relievedWhileCopied = "store with too much in memory brought to the disk while it was copied"
     case batchAway = "batch applied by another thread"
+    case commandPrepared = "large command executed in the background"
+    case withdrew = "member with a full disk left the others to go on"
     case checkpointSent = "checkpoint sent"
     case checkpointInstalled = "checkpoint installed"
     case checkpointRefused = "checkpoint refused"

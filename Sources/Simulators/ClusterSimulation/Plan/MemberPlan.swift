@@ -1,4 +1,5 @@
 import Automata
+import Coordination
 import Member
 import Paxos
 import PeerLinks
@@ -85,6 +86,8 @@ struct MemberPlan {
         fillsStores = random.chance(300_000)
         stopsMembers = random.chance(400_000)
         divergence?.adjust(&host)
+        // In some runs, a command or a lease with two rows is large.
+        if options.processes == nil, options.seed % 11 < 4 { host.rowWeight = SizeProbe.largeRows / 2 }
         if options.processes != nil {
             let stress = ProtocolPlan(changing: &self, options)
             protocolStress = stress
