@@ -2,6 +2,7 @@ import Automata
 import Coordination
 import Paxos
 import Replica
+import Testing
 
 @testable import Member
 
@@ -62,6 +63,7 @@ struct MemberDesk {
     }
 
     mutating func carryOut(_ outputs: [MemberOutput]) {
+        for broken: String in member.brokenInvariants { Issue.record("\(broken)") }
         var isDurable = true
         for output in outputs {
             switch output {

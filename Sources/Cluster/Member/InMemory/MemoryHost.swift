@@ -120,6 +120,7 @@ struct MemoryHost {
     }
 
     private mutating func carryOutAll() {
+        assert(member.brokenInvariants.isEmpty, "\(member.brokenInvariants)")
         let wanted = outputs
         outputs.removeAll(keepingCapacity: true)
         let before = records

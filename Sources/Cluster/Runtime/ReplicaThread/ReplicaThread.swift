@@ -251,6 +251,7 @@ final class ReplicaThread {
         replaceQuotasIfDue()
         refreshQuotas(reading)
         tell(.beat(reading))
+        assert(member.brokenInvariants.isEmpty, "\(member.brokenInvariants)")
         followSupervision()
         watch(.timerFired)
         watch(.beat)

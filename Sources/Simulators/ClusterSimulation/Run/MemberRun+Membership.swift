@@ -141,7 +141,7 @@ extension MemberRun {
         let seen = cluster.inspect(process) { host in
             (
                 host.member?.replica.ballot, host.member?.replica.chosenUpTo, host.member?.replica.isLeader,
-                host.member?.replica.brokenInvariants.first
+                host.member?.brokenInvariants.first
             )
         }
         guard case (let ballot?, let chosen?, let isLeader?, let broken)? = seen else { return }
