@@ -27,12 +27,12 @@ extension MemberCore {
         expect(
             pending.count { $0.isHeld } <= proposals.held.count, "a proposal waits for a leader and is not listed")
         expect(
-            stagingQueue.count == stagingQueue.large.count || heldAccount != nil,
+            staging.queue.count == staging.queue.large.count || staging.heldAccount != nil,
             "writes are held back although no command is being staged")
         expect(
-            stagingQueue.announcement == nil || !stagingQueue.large.isEmpty,
+            staging.queue.announcement == nil || !staging.queue.large.isEmpty,
             "a large command is announced although none is queued")
-        for read: ReadTable.Pending in reads.pending where !isStoreSuspended {
+        for read: ReadTable.Pending in reads.pending where !storage.isSuspended {
             guard case .confirmed(let slot) = read.state else { continue }
             expect(applier.applied < slot, "a read still waits for \(slot), which is applied")
         }
@@ -40,10 +40,10 @@ extension MemberCore {
         // The store holds only chosen entries, and has one writer.
         expect(
             applier.applied <= replica.chosenUpTo, "applied \(applier.applied), but chose \(replica.chosenUpTo)")
-        expect(renewal.stored <= applier.applied, "flushed \(renewal.stored), but applied \(applier.applied)")
-        expect(!(isBatchAway && checkpoints.isInstalling), "a checkpoint is installed during a batch")
+        expect(storage.renewal.stored <= applier.applied, "flushed \(storage.renewal.stored), but applied \(applier.applied)")
+        expect(!(isBatchAway && storage.checkpoints.isInstalling), "a checkpoint is installed during a batch")
         expect(
-            !(glance.isBatchDue || glance.isCompactionDue) || !(isBatchAway || isStoreSuspended),
+            !(glance.isBatchDue || glance.isCompactionDue) || !(isBatchAway || storage.isSuspended),
             "a write is due although the store is suspended or another thread writes to it")
         return broken
     }

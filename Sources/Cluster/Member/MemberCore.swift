@@ -3,110 +3,69 @@ import Coordination
 import Paxos
 import Replica
 
-/// One member of a cluster, all that it decides: the replica, what its clients wait for, leases, room and alarms,
-/// what is applied, compacted and made durable, and the order in which it ends.
+/// The deterministic core of one member. It joins the replica to the store, and decides on requests, leases, alarms,
+/// flushes and the shutdown.
 ///
 ///     inputs ─► step ─► outputs
-///     nextBatch(in: transaction) ─► .applied          what is applied, where the host has the store
+///     nextBatch(in: transaction) ─► .applied          applies chosen entries to the host's store
 ///
-/// It has no clock, no socket, no disk and no thread; a host gives it time and carries out what it wants (see
-/// `MemberInput`, `MemberOutput`). Each part of it is a value that owns its state; what a part needs of another passes
-/// through here.
+/// It has no clock, socket, disk or thread. A host gives it the time and carries out its outputs; see `MemberInput` and
+/// `MemberOutput`. Its state consists of one value for each job. These parts do not know each other, and the extension
+/// beside each part connects it with the rest. `brokenInvariants` states what holds between two steps.
 ///
-/// The parts: `ProposalTable` and `ReadTable` (what clients wait for), `LeaseKeeper`, `LeaderWatch` and
-/// `TransferDesk` (who leads, and handing over), `Room` and `LogBacklog` (space on the disks), `Applier`,
-/// `CompactionDesk`, `DurablePoint`, `ComparisonDesk`, `StoreRenewal`, `CheckpointDesk` and `VoteMemory`.
-///
-/// `nextBatch` changes nothing in the member; `.applied` follows only if the host commits. So another thread
-/// can make a batch from a copy of the applier, and a batch can be rolled back or fail for want of room.
+/// `nextBatch` changes nothing in the member, and `.applied` follows only if the host commits. Another thread can
+/// therefore make a batch from a copy of the applier, and a batch can be rolled back or fail for lack of disk space.
 public struct MemberCore: Automaton, Sendable {
-    public struct Settings: Sendable {
-        public var electionTimeout: TimeSpan
-        public var limits = ServiceLimits()
-        /// Requests of clients that wait for an answer; past it they are told that there are too many.
-        public var pendingRequestLimit = 65_536
-        /// What these requests may hold together. A single one above it is taken while nothing else waits.
-        public var pendingBytesLimit = 128 << 20
-        public var autoCompaction = AutoCompaction.off
-        /// What is applied is made durable at the latest after this many entries.
-        public var checkpointEntries = 100_000
-        /// The upper bound of `FollowerRetention.limitBytes`.
-        package var followerLogBytes: Int = 0
-        /// From this size on, a checkpoint costs so much that the leader retains its log for every lagging follower.
-        package var largeStoreBytes: Int = 256 << 20
-        /// The member takes back its own alarm for want of room once there is some again.
-        public var disarmsNoSpace = false
-        /// As leader, the member restores the vote of a voter that has caught up on a new disk.
-        public var restoresVotes: Bool = true
-        /// So often the leader has the members compare their stores; nil: never.
-        public var comparisonInterval: TimeSpan?
-        /// The member has them do so once it has started.
-        public var comparesAtStart = false
-        /// How this member can be reached, for it to tell the cluster.
-        public var name = ""
-        public var clientURLs: [String] = []
-        /// Those that it was given at its first start, if it was.
-        public var peerURLs: [String]?
-        /// No number of a proposal or a question from there on was used in an earlier life, of which a lost disk may
-        /// have known: drawn from very many.
-        public var firstNumber: UInt64
-
-        public init(electionTimeout: TimeSpan, firstNumber: UInt64) {
-            self.electionTimeout = electionTimeout
-            self.firstNumber = firstNumber
-        }
-    }
-
     typealias Leases = LeaseKeeper<ClientToken>
 
+    /// The state with which `step` runs the replica.
+    private struct ReplicaDriver: Sendable {
+        /// Empty between two steps. It is kept for its capacity.
+        var outputs: [ReplicaOutput] = []
+        var isCarryingOut: Bool = false
+        /// How many records the replica has written since the start.
+        var recordCount: UInt64 = 0
+    }
+
     public let settings: Settings
-    public private(set) var replica: Replica
-    public internal(set) var applier: Applier
+    /// It never goes back.
+    var now: Instant
+
+    // MARK: What hosts read
+
     public internal(set) var glance = MemberGlance()
     /// A batch is with another thread; until it is back nothing may be written to the store.
     public internal(set) var isBatchAway = false
-
-    var proposals: ProposalTable
-    var newProposals: [Proposal] = []
-    /// Commands of etcd users that wait for their origin list; see `OriginEnvelope`.
-    var unlisted: [(wrapped: Payload, command: Payload, client: ClientToken)] = []
-    var unlistedBytes: Int = 0
-    var stagingQueue = StagingQueue()
-    var expiries = ExpiryQueue()
-    /// The batch that the last look for expired leases found on the apply thread.
-    var runningBatch: (after: Slot, since: Instant)?
-    var stagingProgress: StagingProgress?
-    var reads = ReadTable()
-    var revisionWaiters = RevisionWaiters()
-    var newReaders: [ReadTable.Waiter] = []
-    var leases: Leases
-    var leadership: LeaderWatch
-    var transfer = TransferDesk()
-    var room = Room()
-    var backlog = LogBacklog()
-    var durablePoint: DurablePoint
-    var renewal: StoreRenewal
-    var checkpoints = CheckpointDesk()
-    var compaction: CompactionDesk
-    var comparison: ComparisonDesk
-    var isStoreSuspended = false
-    /// Who can be reached, ascending.
-    var reached: [ProcessID] = []
-    var handshakes: [MemberVersions] = []
-    var versionProposal: UInt64?
     public internal(set) var isStopping = false
-    private var persisted: UInt64 = 0
-    private var lastPublished = Instant.zero
-    var nextLogRepairProposal: Instant = .zero
-    var chosenAtLastBeat: Slot?
+    package internal(set) var participation: Participation = .full
+
+    // MARK: Replication
+
+    public private(set) var replica: Replica
+    private var driver = ReplicaDriver()
+    var backlog = LogBacklog()
+    var peers = PeerState()
+    var leadership: LeaderWatch
+    var transfer = TransferState()
     package var voteMemory: VoteMemory
     var nextVoteReminder: Instant = .zero
     package var supervision = Supervision()
-    package internal(set) var participation: Participation = .full
 
-    var now: Instant
-    private var replicaOutputs: [ReplicaOutput] = []
-    private var isCarryingOut = false
+    // MARK: Requests
+
+    var proposals: ProposalTable
+    var outgoing = OutgoingProposals()
+    var staging = StagingState()
+    var reads = ReadTable()
+    var revisionWaiters = RevisionWaiters()
+    var leases: Leases
+    var expiries = ExpiryQueue()
+
+    // MARK: The store
+
+    public internal(set) var applier: Applier
+    var storage: StorageState
+    var comparison: StoreComparison
 
     /// `reader` sees what is applied.
     package init(
@@ -121,10 +80,8 @@ public struct MemberCore: Automaton, Sendable {
         proposals = ProposalTable(first: settings.firstNumber)
         leases = Leases(electionTimeout: settings.electionTimeout, firstNumber: settings.firstNumber)
         leadership = LeaderWatch(now: now)
-        durablePoint = DurablePoint(now: now)
-        renewal = StoreRenewal(stored: applier.applied)
-        compaction = CompactionDesk(settings.autoCompaction)
-        comparison = ComparisonDesk(
+        storage = StorageState(stored: applier.applied, settings.autoCompaction, now: now)
+        comparison = StoreComparison(
             every: settings.comparisonInterval, atStart: settings.comparesAtStart, now: now)
         try restoreLeases(from: reader)
         lookAround()
@@ -133,14 +90,6 @@ public struct MemberCore: Automaton, Sendable {
     var me: ProcessID { replica.settings.process }
     var leader: ProcessID? { leadership.leader }
     var isLeading: Bool { leader == me }
-
-    /// A log that is larger than the store would take longer to send than a checkpoint.
-    mutating func updateFollowerRetention(storeBytes: Int) {
-        let limit: Int = min(settings.followerLogBytes, max(storeBytes, settings.largeStoreBytes))
-        replica.followerRetention = FollowerRetention(
-            limitBytes: room.isDiskShort ? 0 : limit,
-            coversAllFollowers: storeBytes >= settings.largeStoreBytes)
-    }
 
     // MARK: steps
 
@@ -176,7 +125,7 @@ public struct MemberCore: Automaton, Sendable {
             onReached(processes, &outputs)
             reportVotes(&outputs)
         case .absent(let process): step(.absent(process), &outputs)
-        case .understood(let versions): handshakes = versions
+        case .understood(let versions): peers.handshakes = versions
         case .durable(let record): onDurable(record, &outputs)
         case .logFull(let isFull): onLogFull(isFull, &outputs)
         case .logSpaceLow(let isLow): onLogSpaceLow(isLow, &outputs)
@@ -217,24 +166,24 @@ public struct MemberCore: Automaton, Sendable {
     mutating func step(_ input: ReplicaInput, _ outputs: inout [MemberOutput]) {
         // The only voter needs no peer to choose what it proposes.
         if case .proposed = input, hasLogConflict { return }
-        replica.step(input, at: now, into: &replicaOutputs)
-        guard !isCarryingOut else { return }
-        isCarryingOut = true
+        replica.step(input, at: now, into: &driver.outputs)
+        guard !driver.isCarryingOut else { return }
+        driver.isCarryingOut = true
         var index = 0
-        while index < replicaOutputs.count {
-            carryOut(replicaOutputs[index], &outputs)
+        while index < driver.outputs.count {
+            carryOut(driver.outputs[index], &outputs)
             index += 1
         }
-        replicaOutputs.removeAll(keepingCapacity: true)
-        isCarryingOut = false
+        driver.outputs.removeAll(keepingCapacity: true)
+        driver.isCarryingOut = false
     }
 
     private mutating func carryOut(_ output: ReplicaOutput, _ outputs: inout [MemberOutput]) {
         switch output {
         case .persist(let record):
-            persisted += 1
+            driver.recordCount += 1
             voteMemory.note(record)
-            if backlog.note(record, number: persisted, at: now) {
+            if backlog.note(record, number: driver.recordCount, at: now) {
                 outputs.append(.report(.logBehind(true, bytes: backlog.bytes)))
             }
             outputs.append(.persist(record))
@@ -325,29 +274,6 @@ public struct MemberCore: Automaton, Sendable {
 
     /// Chosen and not applied, beyond which a follower takes no more.
     private static let queuedEntriesLimit = 100_000
-
-    // MARK: members
-
-    /// Tells the cluster how this member can be reached, until the store says so.
-    private mutating func publishOwnAddresses() {
-        guard leader != nil, !applier.hasWork, replica.configuration.isMember(me),
-            lastPublished == .zero || lastPublished + .seconds(2) < now
-        else { return }
-        let known = applier.members.first { $0.id == me.rawValue }
-        // Where others reach it somebody may have changed since it was told.
-        guard
-            let urls = known.flatMap({
-                $0.peerURLs.isEmpty || ServiceMember.areUnreachable($0.peerURLs) ? nil : $0.peerURLs
-            }) ?? settings.peerURLs,
-            known?.name != settings.name || known?.peerURLs != urls
-                || known?.clientURLs != settings.clientURLs
-        else { return }
-        lastPublished = now
-        propose(
-            LedgerCommand.publishMember(
-                id: me.rawValue, name: settings.name, peerURLs: urls, clientURLs: settings.clientURLs),
-            .publishMember)
-    }
 }
 
 extension ReplicaMessage {

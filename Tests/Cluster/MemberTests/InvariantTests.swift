@@ -14,9 +14,9 @@ import Testing
         let write = StagingQueue.Request(
             payload: Payload([1]), source: .client(ClientToken(port: 1, token: 1)), begun: desk.now)
         let damages: [(inout MemberCore) -> Void] = [
-            { $0.stagingQueue.add(write, isLarge: false) },
-            { $0.stagingQueue.announcement = 1 },
-            { $0.renewal.note(stored: Slot(99)) },
+            { $0.staging.queue.add(write, isLarge: false) },
+            { $0.staging.queue.announcement = 1 },
+            { $0.storage.renewal.note(stored: Slot(99)) },
             { $0.leadership.become(ProcessID(2), at: .zero) },
             { _ = $0.reads.add([], state: .confirmed(.zero), begun: .zero, deadline: .zero) },
         ]

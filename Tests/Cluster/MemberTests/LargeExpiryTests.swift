@@ -19,12 +19,12 @@ import Testing
         desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 2).command))
         try desk.write()
         for _ in 0..<3 { try beat(after: .seconds(4), at: &desk) }
-        #expect(desk.member.glance.leases == 1 && desk.member.stagingQueue.count == 1)
+        #expect(desk.member.glance.leases == 1 && desk.member.staging.queue.count == 1)
         if isReelected { desk.member.leases.promote(now: desk.now) }
         desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
         try desk.write()
         #expect(desk.member.glance.leases == (isReelected ? 1 : 0))
-        #expect(desk.member.glance.stagingAttempt == nil && desk.member.stagingQueue.count == 0)
+        #expect(desk.member.glance.stagingAttempt == nil && desk.member.staging.queue.count == 0)
     }
 
     @Test("leaves other ZooKeeper sessions the time in which they could not be resumed")
@@ -39,9 +39,9 @@ import Testing
         desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
         try desk.write()
         try beat(after: .seconds(2), at: &desk)
-        #expect(desk.member.glance.leases == 1 && desk.member.stagingQueue.count == 0)
+        #expect(desk.member.glance.leases == 1 && desk.member.staging.queue.count == 0)
         try beat(after: .seconds(5), at: &desk)
-        #expect(desk.member.stagingQueue.count == 1)
+        #expect(desk.member.staging.queue.count == 1)
     }
 
     @Test("does not count the time of a command that runs in place")

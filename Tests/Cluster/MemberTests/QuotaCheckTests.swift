@@ -64,7 +64,7 @@ import Testing
         #expect(desk.answers.count == 1 && flushes(desk) == 0)
 
         // The entries with which it catches up include a compaction.
-        desk.member.compaction.hasWork = true
+        desk.member.storage.compaction.hasWork = true
         for case (.replica(.readRequest(let request)), _) in desk.sent {
             receive(
                 .readAnswer(

@@ -96,7 +96,7 @@ import Testing
         desk.tell(.gathered)
         desk.tell(.batchLeft)
         desk.beat()
-        #expect(desk.member.stagingQueue.count == 1 && desk.answers.isEmpty)
+        #expect(desk.member.staging.queue.count == 1 && desk.answers.isEmpty)
     }
 
     @Test("archives it with the time of its proposal")

@@ -170,10 +170,10 @@ extension MemberDesk {
         desk.pass(.seconds(10))
         desk.beat(reading)
         #expect(desk.wants() == ["switch 0", "place"])
-        #expect(desk.member.renewal.stored == Slot(1))
+        #expect(desk.member.storage.renewal.stored == Slot(1))
         let placed = desk.applied - 1
         desk.tell(.copyPlaced)
-        #expect(desk.member.renewal.stored == Slot(placed))
+        #expect(desk.member.storage.renewal.stored == Slot(placed))
         desk.beat(reading)
         #expect(desk.wants().contains("make durable"))
     }

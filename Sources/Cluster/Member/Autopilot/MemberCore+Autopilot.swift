@@ -26,7 +26,7 @@ extension MemberCore {
     }
 
     func isAvailable(_ peer: ProcessID) -> Bool {
-        reached.contains(peer) && !supervision.impairedPeers.contains(peer)
+        peers.reached.contains(peer) && !supervision.impairedPeers.contains(peer)
     }
 
     func isStableEnoughToVote(_ learner: ProcessID) -> Bool {
@@ -89,7 +89,7 @@ extension MemberCore {
             let isRemoved: Bool =
                 !replica.configuration.isMember(owner) && applier.members.contains { $0.id == alarm.member }
             let isOut: Bool = autopilot.isDead(owner) || supervision.impairedPeers.contains(owner)
-            guard isRemoved || isOut && !room.isWanting && hasAvailableQuorum(countingSelf: true),
+            guard isRemoved || isOut && !storage.space.isWanting && hasAvailableQuorum(countingSelf: true),
                 takeProposalTurn()
             else { continue }
             supervision.events.append(.clearsAlarm(of: owner))

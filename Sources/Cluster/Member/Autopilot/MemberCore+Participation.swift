@@ -15,7 +15,7 @@ extension MemberCore {
 
     /// Whether the other members go on without this one's disk.
     var isDiskDispensable: Bool {
-        room.isDiskShort && hasAvailableQuorum(countingSelf: false)
+        storage.space.isDiskShort && hasAvailableQuorum(countingSelf: false)
     }
 
     func hasAvailableQuorum(countingSelf: Bool) -> Bool {
@@ -36,7 +36,7 @@ extension MemberCore {
             supervision.asideSince = since
             // A transfer pauses the writes for less time than an election.
             let isHandingOver: Bool = replica.isLeader && now < since + settings.electionTimeout
-            next = (mustNotVote || room.isDiskFull) && !isHandingOver ? .withdrawn : .aside
+            next = (mustNotVote || storage.space.isDiskFull) && !isHandingOver ? .withdrawn : .aside
         } else {
             supervision.asideSince = nil
             supervision.bytesWhileAside = 0
@@ -58,15 +58,15 @@ extension MemberCore {
     /// Notices the end of a shortage, and ends the alarm that it has caused.
     private mutating func followDisk(_ outputs: inout [MemberOutput]) {
         guard replica.configuration.voters != [me] else { return }
-        if room.isOverQuota {
+        if storage.space.isOverQuota {
             supervision.diskAlarmUntil = nil
-        } else if room.isDiskShort {
+        } else if storage.space.isDiskShort {
             // The member may have to catch up before it sees its own alarm.
             supervision.diskAlarmUntil = now + .seconds(60)
         } else if let until: Instant = supervision.diskAlarmUntil, now < until {
             setNoSpace(false, &outputs)
         }
-        guard room.isDiskShort, !room.isDiskFull, canReachLeader, supervision.nextDiskProbe <= now else { return }
+        guard storage.space.isDiskShort, !storage.space.isDiskFull, canReachLeader, supervision.nextDiskProbe <= now else { return }
         // The store and the WAL ask for disk space only when they write, and the cluster may be idle.
         supervision.nextDiskProbe = now + .seconds(2)
         propose(ClusterSettings.emptyCommand, .publishMember)

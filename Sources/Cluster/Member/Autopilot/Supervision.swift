@@ -25,6 +25,11 @@ package struct Supervision: Sendable {
     var nextDiskProbe: Instant = .zero
     var nextPreference: Instant = .zero
     var preferencePause: TimeSpan = .zero
+    var nextLogRepairProposal: Instant = .zero
+    /// When this member last proposed its own addresses.
+    var lastPublished: Instant = .zero
+    /// A member gets its vote once it has this slot.
+    var chosenAtLastBeat: Slot?
     var asideSince: Instant?
     /// What this member's clients have written since it stepped aside.
     var bytesWhileAside: Int = 0

@@ -53,15 +53,15 @@ extension MemberCore {
         glance.importedSpace = applier.ledger.migration.importedSpace
         glance.needsMigrationFollower = applier.ledger.migration.needsFollower
         glance.sourceClusterID = applier.ledger.migration.sourceClusterID
-        glance.pendingProposals = proposals.count + stagingQueue.count
+        glance.pendingProposals = proposals.count + staging.queue.count
         glance.stagingAttempt = applier.staged?.attempt
         glance.areExpiriesDue = expiries.isDue
         glance.leases = leases.count
         let mayWrite =
-            !isBatchAway && !isStoreSuspended
-            && !(room.isStoreFull && now < room.retry)
+            !isBatchAway && !storage.isSuspended
+            && !(storage.space.isStoreFull && now < storage.space.retry)
         glance.isBatchDue = mayWrite && applier.hasWork
-        glance.isCompactionDue = mayWrite && !applier.hasWork && compaction.hasWork
+        glance.isCompactionDue = mayWrite && !applier.hasWork && storage.compaction.hasWork
         glance.hasCompactionLeft = hasCompactionLeft
     }
 }

@@ -16,8 +16,8 @@ extension MemberCore {
     mutating func beginHandover(_ outputs: inout [MemberOutput]) {
         guard transfer.handover == nil else { return }
         guard isLeading else { return endHandover(&outputs) }
-        let heirs = replica.heirs.filter { reached.contains($0) }
-        let limit = TransferDesk.Handover.timeLimit(electionTimeout: settings.electionTimeout)
+        let heirs = replica.heirs.filter { peers.reached.contains($0) }
+        let limit = TransferState.Handover.timeLimit(electionTimeout: settings.electionTimeout)
         transfer.handover = .init(heirs: heirs, deadline: now + limit)
         askNextHeir(&outputs)
     }
@@ -32,12 +32,12 @@ extension MemberCore {
     mutating func onHandoverStep(_ refusal: Refusal?, _ outputs: inout [MemberOutput]) {
         guard transfer.handover != nil, transfer.handover!.unaware == nil else { return }
         guard refusal == nil || !replica.isLeader else { return askNextHeir(&outputs) }
-        transfer.handover!.unaware = reached
+        transfer.handover!.unaware = peers.reached
         sayFarewell(&outputs)
     }
 
     private mutating func sayFarewell(_ outputs: inout [MemberOutput]) {
-        let unaware = (transfer.handover?.unaware ?? []).filter { reached.contains($0) }
+        let unaware = (transfer.handover?.unaware ?? []).filter { peers.reached.contains($0) }
         transfer.handover?.unaware = unaware
         guard !unaware.isEmpty else { return endHandover(&outputs) }
         for process in unaware { outputs.append(.send(.farewell, to: process, after: .none)) }

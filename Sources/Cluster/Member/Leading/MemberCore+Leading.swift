@@ -33,7 +33,7 @@ extension MemberCore {
         if leadership.isMissed(at: now, timeout: settings.electionTimeout) { outputs.append(.tellLeaderLost) }
         let voters = replica.configuration.voters
         guard !isStopping, !voters.isEmpty, participation != .withdrawn else { return }
-        let reached = voters.filter { $0 == me || self.reached.contains($0) }
+        let reached = voters.filter { $0 == me || peers.reached.contains($0) }
         if leadership.saysWhoIsReached(reached, at: now, patience: settings.electionTimeout) {
             outputs.append(.report(.waiting(reached: reached, of: voters)))
         }
@@ -80,7 +80,7 @@ extension MemberCore {
     mutating func leaveToQuickerDisk(_ outputs: inout [MemberOutput]) {
         guard isLeading, !transfer.isHandingOver, transfer.mayOffer(at: now),
             backlog.hasStalled(for: settings.electionTimeout, at: now),
-            let heir = replica.heirsAheadOfOwnDisk.first(where: { reached.contains($0) })
+            let heir = replica.heirsAheadOfOwnDisk.first(where: { peers.reached.contains($0) })
         else { return }
         // A transfer that fails holds up proposals for an election timeout.
         transfer.offered(nextAt: now + settings.electionTimeout * 10)

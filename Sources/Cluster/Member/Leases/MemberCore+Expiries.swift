@@ -15,13 +15,13 @@ extension MemberCore {
         defer { lookAround() }
         expiries.isDue = false
         let round: (small: [LeaseID], large: [LeaseID]) = expiries.takeRound(
-            except: heldAccount, countKeys: countKeys)
+            except: staging.heldAccount, countKeys: countKeys)
         for command: Command in LedgerCommand.expiries(of: round.small.filter { mayExpire($0) }) {
             propose(command, .expireLeases)
         }
         for lease: LeaseID in round.large where mayExpire(lease) {
             let payload: Payload = EntryPayload.encode(LedgerCommand.expiries(of: [lease])[0])
-            stagingQueue.add(.init(payload: payload, source: .expiry(lease), begun: now), isLarge: true)
+            staging.queue.add(.init(payload: payload, source: .expiry(lease), begun: now), isLarge: true)
         }
         advanceStaging(&outputs)
         proposeGathered(&outputs)
@@ -31,12 +31,12 @@ extension MemberCore {
     ///
     /// - Returns: whether such a command is running.
     mutating func pauseLeasesDuringLongBatch() -> Bool {
-        if let (after, since) = runningBatch {
+        if let (after, since) = storage.runningBatch {
             let isLong: Bool = since + Self.longBatch <= now
             if isBatchAway, after == applier.applied { return isLong }
             if isLong, isLeading { leases.extendLeases(by: now.since(since), now: now) }
         }
-        runningBatch = isBatchAway ? (applier.applied, now) : nil
+        storage.runningBatch = isBatchAway ? (applier.applied, now) : nil
         return false
     }
 

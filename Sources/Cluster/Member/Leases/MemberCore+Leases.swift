@@ -63,18 +63,18 @@ extension MemberCore {
     }
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
-        guard !pauseLeasesDuringLongBatch(), !room.isLogFull, !applier.ledger.migration.isReadOnly else {
+        guard !pauseLeasesDuringLongBatch(), !storage.space.isLogFull, !applier.ledger.migration.isReadOnly else {
             return
         }
         if applier.ledger.migration.importedSpace != nil || !applier.ledger.migration.heldLeases.isEmpty {
             let migration: MigrationState = applier.ledger.migration
             leases.postponeExpiry(at: now, of: migration.holds)
         }
-        if let held: SpaceID = heldAccount {
+        if let held: SpaceID = staging.heldAccount {
             // They are due again as soon as the staged command has been proposed.
             leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
         }
-        for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !stagingQueue.isExpiring(lease) {
+        for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !staging.queue.isExpiring(lease) {
             expiries.add(lease)
         }
         expiries.isDue = !expiries.isEmpty
@@ -105,7 +105,7 @@ extension MemberCore {
                 outputs.append(.send(.question(question, number: number), to: leader, after: .none))
             case .forward(let leases, let leader):
                 outputs.append(.send(.renewals(leases), to: leader, after: .none))
-            case .catchUp(let number): newReaders.append(.lease(number))
+            case .catchUp(let number): reads.arrived.append(.lease(number))
             }
         }
     }

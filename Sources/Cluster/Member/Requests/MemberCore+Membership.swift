@@ -26,12 +26,33 @@ extension MemberCore {
         if !isHeld { request(change, as: ProposalID(process: me, number: number), &outputs) }
     }
 
+    /// Tells the cluster how this member can be reached, until the store says so.
+    mutating func publishOwnAddresses() {
+        guard leader != nil, !applier.hasWork, replica.configuration.isMember(me),
+            supervision.lastPublished == .zero || supervision.lastPublished + .seconds(2) < now
+        else { return }
+        let known = applier.members.first { $0.id == me.rawValue }
+        // Where others reach it somebody may have changed since it was told.
+        guard
+            let urls = known.flatMap({
+                $0.peerURLs.isEmpty || ServiceMember.areUnreachable($0.peerURLs) ? nil : $0.peerURLs
+            }) ?? settings.peerURLs,
+            known?.name != settings.name || known?.peerURLs != urls
+                || known?.clientURLs != settings.clientURLs
+        else { return }
+        supervision.lastPublished = now
+        propose(
+            LedgerCommand.publishMember(
+                id: me.rawValue, name: settings.name, peerURLs: urls, clientURLs: settings.clientURLs),
+            .publishMember)
+    }
+
     /// Who was taken in for a vote gets it once it is there and has all that was chosen at the last beat.
     mutating func keepVotePromises(_ outputs: inout [MemberOutput]) {
-        defer { chosenAtLastBeat = replica.chosenUpTo }
-        guard isLeading, !isStopping, let chosenAtLastBeat else { return }
+        defer { supervision.chosenAtLastBeat = replica.chosenUpTo }
+        guard isLeading, !isStopping, let chosenAtLastBeat: Slot = supervision.chosenAtLastBeat else { return }
         let next = applier.members.first {
-            $0.awaitsVote && reached.contains(ProcessID($0.id)) && isStableEnoughToVote(ProcessID($0.id))
+            $0.awaitsVote && peers.reached.contains(ProcessID($0.id)) && isStableEnoughToVote(ProcessID($0.id))
                 && replica.mayPromote(ProcessID($0.id), having: chosenAtLastBeat)
         }
         if let next { propose(.promote(ProcessID(next.id)), .own(.promote), &outputs) }
@@ -41,7 +62,7 @@ extension MemberCore {
     /// Proposes that a voter which has caught up on a new disk votes with that disk.
     private mutating func restoreVote(having slot: Slot, _ outputs: inout [MemberOutput]) {
         guard settings.restoresVotes else { return }
-        for voter in replica.configuration.voters where voter != me && reached.contains(voter) {
+        for voter in replica.configuration.voters where voter != me && peers.reached.contains(voter) {
             guard let change = replica.voteRestoration(for: voter, having: slot) else { continue }
             return propose(change, .own(.promote), &outputs)
         }

@@ -22,7 +22,7 @@ extension MemberCore {
         case .renewLease(let lease) where applier.ledger.migration.isReadOnly(lease.space),
             .leaseTimeToLive(let lease) where applier.ledger.migration.isReadOnly(lease.space):
             outputs.append(.answer(client, .failure(.readOnly)))
-        case .linearizableRead: newReaders.append(.client(client))
+        case .linearizableRead: reads.arrived.append(.client(client))
         case .read(let revision):
             revisionWaiters.add(client, revision, until: now + settings.limits.requestTimeout)
             answerRevisionWaiters(&outputs)
@@ -33,7 +33,7 @@ extension MemberCore {
             outputs.append(.answer(client, .success(.done)))
         case .moveLeader(let target): onMoveLeader(target, client, &outputs)
         case .changeMembers(let change): onChangeMembers(ConfigurationChange(change), client, &outputs)
-        case .compactionFinished(let revision): compaction.add(revision, client)
+        case .compactionFinished(let revision): storage.compaction.add(revision, client)
         case .defragment: onDefragment(client, &outputs)
         }
     }
@@ -50,8 +50,8 @@ extension MemberCore {
     mutating func onAdmittedCommand(
         _ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]
     ) {
-        if let held: SpaceID = heldAccount, (try? Ledger.account(of: payload)) == held {
-            return stagingQueue.add(
+        if let held: SpaceID = staging.heldAccount, (try? Ledger.account(of: payload)) == held {
+            return staging.queue.add(
                 .init(payload: payload, source: .client(client), begun: now), isLarge: false)
         }
         guard payload.count <= settings.limits.commandBytes else {
@@ -61,8 +61,8 @@ extension MemberCore {
             return outputs.append(.answer(client, .failure(.notUnderstoodByAll)))
         }
         // A command that may need room is not let into the log while there is none.
-        if room.isWanting, takesRoom(payload) {
-            guard isDiskDispensable, !room.isOverQuota else {
+        if storage.space.isWanting, takesRoom(payload) {
+            guard isDiskDispensable, !storage.space.isOverQuota else {
                 if isShortageCertain || isLeadingWithoutBacklog { raiseNoSpaceAlarm(&outputs) }
                 return outputs.append(.answer(client, refusing(payload, .noSpace)))
             }
@@ -73,25 +73,23 @@ extension MemberCore {
         guard let (command, namesUser) = OriginEnvelope.unwrap(payload), namesUser else {
             return propose(payload, .client(client))
         }
-        unlisted.append((payload, command, client))
-        unlistedBytes += payload.count
-        if unlisted.count == OriginEnvelope.maxListLength { proposeUnlisted() }
+        outgoing.addUnlisted(command, wrappedIn: payload, of: client)
+        if outgoing.unlisted.count == OriginEnvelope.maxListLength { proposeUnlisted() }
     }
 
     func isWithinPendingLimits(_ payload: Payload) -> Bool {
-        let waiting: Int = proposals.count + unlisted.count + stagingQueue.count
-        let bytes: Int = proposals.bytes + unlistedBytes + stagingQueue.bytes + payload.count
+        let waiting: Int = proposals.count + outgoing.unlisted.count + staging.queue.count
+        let bytes: Int = proposals.bytes + outgoing.unlistedBytes + staging.queue.bytes + payload.count
         return waiting < settings.pendingRequestLimit && !backlog.isFull
             && (waiting == 0 || bytes <= settings.pendingBytesLimit)
     }
 
     /// Proposes an origin list, and its commands under the numbers that follow.
     private mutating func proposeUnlisted() {
-        guard !unlisted.isEmpty else { return }
-        propose(OriginEnvelope.list(of: unlisted.lazy.map(\.wrapped)), .own(.originList))
-        for (_, command, client) in unlisted { propose(command, .client(client)) }
-        unlisted.removeAll(keepingCapacity: true)
-        unlistedBytes = 0
+        guard !outgoing.unlisted.isEmpty else { return }
+        propose(OriginEnvelope.list(of: outgoing.unlisted.lazy.map(\.wrapped)), .own(.originList))
+        for (_, command, client) in outgoing.unlisted { propose(command, .client(client)) }
+        outgoing.removeUnlisted()
     }
 
     func takesRoom(_ payload: Payload) -> Bool {
@@ -126,22 +124,22 @@ extension MemberCore {
         guard !isHeld else { return }
         var proposal: Proposal = Proposal(id: ProposalID(process: me, number: number), payload: payload)
         if case .own(.expireLeases) = origin { proposal.isBoundToLeader = true }
-        newProposals.append(proposal)
+        outgoing.proposals.append(proposal)
     }
 
     /// A proposal that is lost on the way to the leader is not sent again, so that it waits here until there is a way.
     var canReachLeader: Bool {
         guard let leader else { return false }
-        return leader == me || reached.contains(leader)
+        return leader == me || peers.reached.contains(leader)
     }
 
     /// Everything that gathered goes to the replica at once.
     mutating func proposeGathered(_ outputs: inout [MemberOutput]) {
         proposeUnlisted()
-        if !newProposals.isEmpty {
-            let gathered = newProposals
-            newProposals = []
-            newProposals.reserveCapacity(min(gathered.count, 1024))
+        if !outgoing.proposals.isEmpty {
+            let gathered = outgoing.proposals
+            outgoing.proposals = []
+            outgoing.proposals.reserveCapacity(min(gathered.count, 1024))
             step(.proposed(gathered), &outputs)
         }
         requestGatheredReads(&outputs)
@@ -154,14 +152,14 @@ extension MemberCore {
             if let change = pending.change {
                 request(change, as: id, &outputs)
             } else {
-                newProposals.append(Proposal(id: id, payload: pending.payload))
+                outgoing.proposals.append(Proposal(id: id, payload: pending.payload))
             }
         }
         proposeGathered(&outputs)
     }
 
     mutating func onReached(_ processes: [ProcessID], _ outputs: inout [MemberOutput]) {
-        reached = processes
+        peers.reached = processes
         proposeHeld(&outputs)
     }
 
@@ -218,7 +216,7 @@ extension MemberCore {
     /// Ends what has waited for as long as anything may.
     mutating func endLate(_ outputs: inout [MemberOutput]) {
         // A chosen command takes effect for certain, so its client waits for the outcome while the store is at work.
-        let isApplying: Bool = (isBatchAway || glance.isBatchDue) && !room.isStoreFull
+        let isApplying: Bool = (isBatchAway || glance.isBatchDue) && !storage.space.isStoreFull
         let expired: [ProposalTable.Pending] = proposals.removeExpired(at: now, grace: Self.applyTimeout) {
             [applier, me] in isApplying ? applier.queuedProposals(of: me) : []
         }
@@ -228,7 +226,7 @@ extension MemberCore {
                 .failure(timeoutError(begun: pending.begun, isDoubtful: pending.lostWith != nil)), &outputs)
         }
         // Whoever could say more has gone, and a client need not wait for the end of its time to hear that.
-        for pending in proposals.removeAbandoned(unless: { reached.contains($0) }) {
+        for pending in proposals.removeAbandoned(unless: { peers.reached.contains($0) }) {
             end(pending, .failure(.timedOutLeaderFailure), &outputs)
         }
         for read in reads.removeExpired(at: now) {
@@ -236,7 +234,7 @@ extension MemberCore {
             end(read, timeoutError(begun: read.begun, isDoubtful: false), &outputs)
         }
         // A write that was proposed long after its client gave up could overwrite that client's next one.
-        let held: [ClientToken] = stagingQueue.takeHeld { [now, settings] in
+        let held: [ClientToken] = staging.queue.takeHeld { [now, settings] in
             $0.begun + settings.limits.requestTimeout < now
         }.compactMap(\.client)
         for client in revisionWaiters.takeLate(at: now) + transfer.removeLate(at: now) + held {
@@ -250,7 +248,7 @@ extension MemberCore {
             return .timedOutLeaderFailure
         }
         if let leader {
-            let isCutOff = leader == me ? !replica.hasRecentQuorum(at: now) : !reached.contains(leader)
+            let isCutOff = leader == me ? !replica.hasRecentQuorum(at: now) : !peers.reached.contains(leader)
             if isCutOff { return .timedOutConnectionLost }
         }
         return .timedOut
@@ -263,12 +261,12 @@ extension MemberCore {
         proposeUnlisted()
         for pending in proposals.removeAll() { end(pending, .failure(.stopped), &outputs) }
         for read in reads.removeAll() { end(read, .stopped, &outputs) }
-        for case .client(let client) in newReaders { outputs.append(.answer(client, .failure(.stopped))) }
-        newReaders = []
+        for case .client(let client) in reads.arrived { outputs.append(.answer(client, .failure(.stopped))) }
+        reads.arrived = []
         stopLeases(&outputs)
         let waiting: [ClientToken] =
-            compaction.takeAll() + transfer.takeAll() + revisionWaiters.takeAll() + renewal.takeWaiters()
-            + stagingQueue.takeAll().compactMap(\.client)
+            storage.compaction.takeAll() + transfer.takeAll() + revisionWaiters.takeAll() + storage.renewal.takeWaiters()
+            + staging.queue.takeAll().compactMap(\.client)
         for client in waiting {
             outputs.append(.answer(client, .failure(.stopped)))
         }

@@ -6,9 +6,9 @@ import Replica
 // Reads that wait: linearizable ones, and those that are not to be before a revision.
 extension MemberCore {
     mutating func requestGatheredReads(_ outputs: inout [MemberOutput]) {
-        guard !newReaders.isEmpty else { return }
-        let readers = newReaders
-        newReaders = []
+        guard !reads.arrived.isEmpty else { return }
+        let readers = reads.arrived
+        reads.arrived = []
         let id = reads.add(
             readers, state: leader == nil ? .held : .requested(at: now), begun: now,
             deadline: now + settings.limits.requestTimeout)
@@ -30,7 +30,7 @@ extension MemberCore {
     /// Answers the reads that what is applied suffices for.
     mutating func answerReady(_ outputs: inout [MemberOutput]) {
         answerRevisionWaiters(&outputs)
-        guard !reads.isEmpty, !isStoreSuspended else { return }
+        guard !reads.isEmpty, !storage.isSuspended else { return }
         for read in reads.removeReady(applied: applier.applied) {
             if TimeSpan.seconds(1) < now.since(read.begun) { outputs.append(.report(.slowRead)) }
             for waiter in read.waiters {
@@ -44,7 +44,7 @@ extension MemberCore {
     }
 
     mutating func answerRevisionWaiters(_ outputs: inout [MemberOutput]) {
-        guard !revisionWaiters.isEmpty, !isStoreSuspended else { return }
+        guard !revisionWaiters.isEmpty, !storage.isSuspended else { return }
         for client in revisionWaiters.take(upTo: applier.ledger.revision) {
             outputs.append(.answer(client, .success(.ready)))
         }

@@ -27,17 +27,8 @@ extension MemberCore {
     }
 
     private func isUnderstood(version: UInt8, of space: SpaceID, by member: ProcessID) -> Bool {
-        if let said: CommandVersions = lastHandshake(of: member) {
-            guard said.understands(version: version, of: space) else { return false }
-            if reached.contains(member) { return true }
-        }
-        if hasNeverStarted(member) { return true }
-        guard let record: VersionRecord = versionRecord else { return false }
-        return record.members.contains(member) && record.commands.understands(version: version, of: space)
-    }
-
-    private func lastHandshake(of member: ProcessID) -> CommandVersions? {
-        handshakes.first { $0.process == member }?.commands
+        peers.answerFromHandshake(of: member, version: version, space: space)
+            ?? (hasNeverStarted(member) || versionRecord?.lists(member, version: version, space: space) == true)
     }
 
     /// No command can stop such a learner. One that is joining gets its name before it starts, and may never start.
@@ -48,31 +39,15 @@ extension MemberCore {
         return known.name.isEmpty || known.awaitsVote && known.clientURLs.isEmpty
     }
 
-    private func runsOlderRelease(_ member: ProcessID) -> Bool {
-        lastHandshake(of: member)?.includes(Self.ownVersions) == false
-    }
-
-    private static let ownVersions = CommandVersions()
-
     /// Call this with every beat. An older leader does not maintain the record, so its followers delete it.
     mutating func maintainVersionRecord() {
         guard let leader, canReachLeader, !isStopping, !hasLogConflict,
-            isLeading ? replica.hasAppliedInherited : runsOlderRelease(leader),
-            versionProposal.flatMap({ proposals[$0] }) == nil
+            isLeading ? replica.hasAppliedInherited : peers.runsOlderRelease(leader),
+            peers.recordProposal.flatMap({ proposals[$0] }) == nil
         else { return }
-        let wanted: String? = wantedVersionRecord?.text
+        let wanted: String? = peers.record(replacing: versionRecord, of: me, and: otherMembers)?.text
         guard wanted != applier.settings[.commandVersions] else { return }
-        versionProposal = proposals.numbers.upperBound
+        peers.recordProposal = proposals.numbers.upperBound
         propose(ClusterSettings.command(setting: .commandVersions, to: wanted), .autopilot)
-    }
-
-    private var wantedVersionRecord: VersionRecord? {
-        let others: [ProcessID] = otherMembers
-        guard !others.contains(where: runsOlderRelease) else { return nil }
-        let kept: [ProcessID] = versionRecord.flatMap { $0.commands == Self.ownVersions ? $0.members : nil } ?? []
-        let known: [ProcessID] = others.filter {
-            kept.contains($0) || reached.contains($0) && lastHandshake(of: $0) != nil
-        }
-        return known.isEmpty ? nil : VersionRecord(commands: Self.ownVersions, members: (known + [me]).sorted())
     }
 }

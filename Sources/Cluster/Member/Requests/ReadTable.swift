@@ -31,9 +31,12 @@ struct ReadTable {
         var earlierIDs: [ReadID] = []
     }
 
+    /// The readers of this turn, which have no entry yet.
+    var arrived: [Waiter] = []
     private(set) var pending: [Pending] = []
     private var nextID: UInt64 = 1
 
+    /// Whether there is no entry.
     var isEmpty: Bool { pending.isEmpty }
 
     /// An id that was never used in this life of the process; an answer to an earlier one means nothing.

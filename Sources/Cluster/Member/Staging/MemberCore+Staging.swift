@@ -6,24 +6,21 @@ import Replica
 // Decides when a large command is announced and proposed, and holds back the writes of its API meanwhile.
 // No decision here affects safety: each only delays a proposal, or makes the members execute it without preparation.
 extension MemberCore {
-    /// The API whose writes would make the members start over.
-    var heldAccount: SpaceID? { stagingProgress?.isProposed == false ? stagingProgress?.account : nil }
-
     private var isServing: Bool { canReachLeader && !isStopping && !hasLogConflict && participation == .full }
 
     mutating func onLargeCommand(_ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]) {
         guard isWithinPendingLimits(payload), announcement(of: payload) != nil else {
             return step(.requested(.command(payload), by: client), at: now, into: &outputs)
         }
-        stagingQueue.add(.init(payload: payload, source: .client(client), begun: now), isLarge: true)
+        staging.queue.add(.init(payload: payload, source: .client(client), begun: now), isLarge: true)
         advanceStaging(&outputs)
     }
 
     mutating func onPrepared(_ result: PreparedCommand?, _ attempt: Slot, _ outputs: inout [MemberOutput]) {
-        guard attempt == stagingProgress?.attempt else { return }
+        guard attempt == staging.progress?.attempt else { return }
         applier.onPrepared(result, attempt: attempt)
-        stagingProgress?.finish(at: now)
-        if stagingProgress?.id.process != me, isServing {
+        staging.progress?.finish(at: now)
+        if staging.progress?.id.process != me, isServing {
             propose(StagingCommand.ready(attempt: attempt.rawValue), .staging)
         }
         advanceStaging(&outputs)
@@ -31,24 +28,24 @@ extension MemberCore {
 
     /// Call this after every batch and with every beat.
     mutating func advanceStaging(_ outputs: inout [MemberOutput]) {
-        guard applier.staged != nil || stagingProgress != nil || stagingQueue.count > 0 else {
+        guard applier.staged != nil || staging.progress != nil || staging.queue.count > 0 else {
             return
         }
-        let (accountBefore, heldSince): (SpaceID?, Instant?) = (heldAccount, stagingProgress?.begun)
+        let (accountBefore, heldSince): (SpaceID?, Instant?) = (staging.heldAccount, staging.progress?.begun)
         if !isBatchAway { followStaged(&outputs) }
         // The others go on, so the sessions of our clients must not wait until we have applied it.
-        if applier.hasQueuedStaged { stagingProgress?.isProposed = true }
-        if let number: UInt64 = stagingQueue.announcement, proposals[number] == nil, !isOwnStaged {
+        if applier.hasQueuedStaged { staging.progress?.isProposed = true }
+        if let number: UInt64 = staging.queue.announcement, proposals[number] == nil, !isOwnStaged {
             // If another member's announcement has replaced ours, we announce again later.
-            stagingQueue.announcement = nil
-            if applier.staged == nil { submit(stagingQueue.takeFirstLarge(), &outputs) }
+            staging.queue.announcement = nil
+            if applier.staged == nil { submit(staging.queue.takeFirstLarge(), &outputs) }
         }
-        if heldAccount != accountBefore {
+        if staging.heldAccount != accountBefore {
             // A ZooKeeper client needs a write to resume its session, whereas etcd's renewals have gone on.
             if isLeading, let accountBefore, let heldSince, accountBefore != .unmarked {
                 leases.extendLeases(of: accountBefore, by: now.since(heldSince), now: now)
             }
-            for request: StagingQueue.Request in stagingQueue.takeHeld() { submit(request, &outputs) }
+            for request: StagingQueue.Request in staging.queue.takeHeld() { submit(request, &outputs) }
             expireLeases(&outputs)
         }
         announceNext(&outputs)
@@ -56,45 +53,45 @@ extension MemberCore {
     }
 
     private var isOwnStaged: Bool {
-        stagingQueue.announcement.map { applier.staged?.id == ProposalID(process: me, number: $0) } ?? false
+        staging.queue.announcement.map { applier.staged?.id == ProposalID(process: me, number: $0) } ?? false
     }
 
     private mutating func followStaged(_ outputs: inout [MemberOutput]) {
-        let earlier: StagingProgress? = stagingProgress.take()
+        let earlier: StagingProgress? = staging.progress.take()
         guard let staged: StagedCommand = applier.staged else { return }
         var progress: StagingProgress =
             earlier.flatMap { $0.id == staged.id ? $0 : nil } ?? StagingProgress(staged, at: now)
         progress.follow(staged, at: now)
-        let hasProposer: Bool = isOwnStaged || progress.isProposed || reached.contains(staged.id.process)
+        let hasProposer: Bool = isOwnStaged || progress.isProposed || peers.reached.contains(staged.id.process)
         guard hasProposer, isServing, !progress.isHopeless(at: now),
             !progress.hasWaited(settings.limits.requestTimeout, at: now)
         else { return applier.forgetStaged() }
-        stagingProgress = progress
+        staging.progress = progress
         guard isOwnStaged, progress.isFinished,
-            otherMembers.filter(reached.contains).allSatisfy(staged.ready.contains)
+            otherMembers.filter(peers.reached.contains).allSatisfy(staged.ready.contains)
                 || progress.hasWaited(settings.electionTimeout, at: now)
         else { return }
-        stagingProgress?.isProposed = true
+        staging.progress?.isProposed = true
         // The two proposals travel together, so that no other command takes the revision between them.
         proposeGathered(&outputs)
         if applier.prepared != nil, staged.revision > applier.ledger.revision + 1 {
             propose(StagingCommand.skip(to: staged.revision - 1), .staging)
         }
-        submit(stagingQueue.takeFirstLarge(), &outputs)
+        submit(staging.queue.takeFirstLarge(), &outputs)
         proposeGathered(&outputs)
     }
 
     private mutating func announceNext(_ outputs: inout [MemberOutput]) {
-        while applier.staged == nil, stagingQueue.announcement == nil, let next = stagingQueue.large.first {
+        while applier.staged == nil, staging.queue.announcement == nil, let next = staging.queue.large.first {
             if case .expiry(let lease) = next.source, !mayExpire(lease) {
-                _ = stagingQueue.takeFirstLarge()
+                _ = staging.queue.takeFirstLarge()
                 continue
             }
             guard let announcement: Command = announcement(of: next.payload) else {
-                submit(stagingQueue.takeFirstLarge(), &outputs)
+                submit(staging.queue.takeFirstLarge(), &outputs)
                 continue
             }
-            stagingQueue.announcement = proposals.numbers.upperBound
+            staging.queue.announcement = proposals.numbers.upperBound
             propose(announcement, .staging)
         }
     }
@@ -102,7 +99,7 @@ extension MemberCore {
     /// Nil if the command cannot be staged now.
     private func announcement(of payload: Payload) -> Command? {
         guard isServing, applier.ledger.allowsStaging,
-            !(room.isWanting && takesRoom(payload)), payload.count <= settings.limits.commandBytes / 2
+            !(storage.space.isWanting && takesRoom(payload)), payload.count <= settings.limits.commandBytes / 2
         else { return nil }
         return StagingCommand.announce(payload.withUnsafeBytes { [UInt8]($0) }).command
     }

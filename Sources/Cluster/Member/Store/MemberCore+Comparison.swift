@@ -41,7 +41,7 @@ extension MemberCore {
         }
         let others: [ProcessID] = otherMembers
         guard !others.isEmpty else { return }
-        let running: [ProcessID] = [me] + others.filter(reached.contains)
+        let running: [ProcessID] = [me] + others.filter(peers.reached.contains)
         let isCoordinator: Bool = leader == me
         let isCopy: Bool = !applier.lineage.isIndependent
         if comparison.isDue(at: now, isCoordinator: isCoordinator, isCopy: isCopy, running: running) {

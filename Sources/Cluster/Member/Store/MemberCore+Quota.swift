@@ -26,20 +26,20 @@ package enum SpaceShortage: Hashable, Sendable {
 extension MemberCore {
     package var spaceShortages: [SpaceShortage] {
         var shortages: [SpaceShortage] = []
-        if room.isOverQuota {
-            shortages.append(.quota(usedBytes: room.countedBytes, quotaBytes: settings.limits.quotaBytes))
+        if storage.space.isOverQuota {
+            shortages.append(.quota(usedBytes: storage.space.countedBytes, quotaBytes: settings.limits.quotaBytes))
         }
-        if room.isStoreFull || room.isStoreSpaceLow { shortages.append(.storeDisk) }
-        if room.isLogFull || room.isLogSpaceLow { shortages.append(.logDisk) }
+        if storage.space.isStoreFull || storage.space.isStoreSpaceLow { shortages.append(.storeDisk) }
+        if storage.space.isLogFull || storage.space.isLogSpaceLow { shortages.append(.logDisk) }
         return shortages
     }
 
     /// Whether a full disk keeps this member from writing anything, even the NOSPACE alarm.
-    package var isStalledByFullDisk: Bool { room.isStoreFull || room.isLogFull }
+    package var isStalledByFullDisk: Bool { storage.space.isStoreFull || storage.space.isLogFull }
 
     /// Whether a shortage justifies the alarm without a `QuotaCheck`. The only voter cannot be behind.
     var isShortageCertain: Bool {
-        room.isDiskShort || room.isOverQuota && replica.configuration.voters == [me]
+        storage.space.isDiskShort || storage.space.isOverQuota && replica.configuration.voters == [me]
     }
 
     /// Such a member is not behind either. When it refuses a write it raises the alarm at once, as etcd does, even if a
@@ -50,30 +50,30 @@ extension MemberCore {
 
     /// Advances the `QuotaCheck` after a measurement of the store.
     mutating func checkQuota(_ outputs: inout [MemberOutput]) {
-        guard room.isOverQuota, !isShortageCertain, leader != nil, !isStopping,
+        guard storage.space.isOverQuota, !isShortageCertain, leader != nil, !isStopping,
             !applier.ledger.alarms.contains(Alarm(member: me.rawValue, kind: .noSpace))
         else {
-            room.quotaCheck = .idle
+            storage.space.quotaCheck = .idle
             return
         }
-        switch room.quotaCheck {
+        switch storage.space.quotaCheck {
         case .idle:
-            room.quotaCheck = .catchingUp
-            newReaders.append(.quotaCheck)
+            storage.space.quotaCheck = .catchingUp
+            reads.arrived.append(.quotaCheck)
         case .catchingUp: break
         case .compacting:
-            guard !hasCompactionLeft, !renewal.isUnderWay, !durablePoint.isUnderWay else { return }
-            room.quotaCheck = .flushing
-            durablePoint.begin(at: now)
+            guard !hasCompactionLeft, !storage.renewal.isUnderWay, !storage.durablePoint.isUnderWay else { return }
+            storage.space.quotaCheck = .flushing
+            storage.durablePoint.begin(at: now)
             outputs.append(.makeDurable(upTo: applier.applied))
         case .flushing:
-            guard !durablePoint.isUnderWay else { return }
-            room.quotaCheck = .idle
+            guard !storage.durablePoint.isUnderWay else { return }
+            storage.space.quotaCheck = .idle
             raiseNoSpaceAlarm(&outputs)
         }
     }
 
     mutating func onQuotaCheckRead(succeeded: Bool) {
-        if room.quotaCheck == .catchingUp { room.quotaCheck = succeeded ? .compacting : .idle }
+        if storage.space.quotaCheck == .catchingUp { storage.space.quotaCheck = succeeded ? .compacting : .idle }
     }
 }

@@ -8,15 +8,15 @@ extension MemberCore {
     /// Whether what is due to be written waits until the disk has taken what was written before. While the store is made anew
     /// there are no points, and only what the thread that writes would have to bring to the disk by itself waits.
     public func waitsForDisk(isBehind: Bool, isFull: Bool) -> Bool {
-        renewal.copy == nil ? isBehind : isFull
+        storage.renewal.copy == nil ? isBehind : isFull
     }
 
     /// With every beat: what found no room is tried again.
     mutating func retryStore(_ outputs: inout [MemberOutput]) {
         beginRebuildWhenDue(&outputs)
-        if renewal.takeSecondAttempt(at: now) { beginCopy(.latest, &outputs) }
-        if renewal.takePlacing(at: now) { outputs.append(.placeCopy) }
-        if durablePoint.takeRetry(at: now) { outputs.append(.makeDurable(upTo: applier.applied)) }
+        if storage.renewal.takeSecondAttempt(at: now) { beginCopy(.latest, &outputs) }
+        if storage.renewal.takePlacing(at: now) { outputs.append(.placeCopy) }
+        if storage.durablePoint.takeRetry(at: now) { outputs.append(.makeDurable(upTo: applier.applied)) }
     }
 
     /// What has become of the store on the disk, and beside it.
@@ -40,11 +40,11 @@ extension MemberCore {
     // MARK: durable points
 
     private mutating func onStored(_ slot: Slot, _ outputs: inout [MemberOutput]) {
-        durablePoint.end()
-        renewal.note(stored: slot)
-        renewal.notePoint(at: now)
+        storage.durablePoint.end()
+        storage.renewal.note(stored: slot)
+        storage.renewal.notePoint(at: now)
         onStoreHasRoom(&outputs)
-        room.hasFlushFailed = false
+        storage.space.hasFlushFailed = false
         step(.stored(upTo: slot), &outputs)
     }
 
@@ -55,59 +55,59 @@ extension MemberCore {
         _ error: StoreError, isSyncFailed: Bool, _ outputs: inout [MemberOutput]
     ) {
         // Whoever writes and whoever syncs may both tell of one failure.
-        if isSyncFailed, isStoreSuspended { return }
+        if isSyncFailed, storage.isSuspended { return }
         guard error.code == .full else {
-            durablePoint.end()
+            storage.durablePoint.end()
             // Nobody may read it until the process has ended.
             if isSyncFailed {
-                isStoreSuspended = true
+                storage.isSuspended = true
                 outputs.append(.suspendStore)
             }
             return outputs.append(.fail(.point(error)))
         }
         guard isSyncFailed else {
-            room.hasFlushFailed = true
+            storage.space.hasFlushFailed = true
             onStoreFull(&outputs)
-            if renewal.givesUpWithoutPoint() { endCopy(error, &outputs) }
+            if storage.renewal.givesUpWithoutPoint() { endCopy(error, &outputs) }
             // A copy that is under way brings a point of its own, and when it fails that is asked for anew.
-            if !renewal.isUnderWay { durablePoint.retry(at: now + StoreRenewal.pause) }
+            if !storage.renewal.isUnderWay { storage.durablePoint.retry(at: now + StoreRenewal.pause) }
             return
         }
-        durablePoint.end()
-        if !isStoreSuspended { outputs.append(.report(.storeSuspended(error))) }
-        isStoreSuspended = true
+        storage.durablePoint.end()
+        if !storage.isSuspended { outputs.append(.report(.storeSuspended(error))) }
+        storage.isSuspended = true
         outputs.append(.suspendStore)
-        renewal.demandRebuild(at: now)
-        if let standing = renewal.resume() { advance(standing, &outputs) }
+        storage.renewal.demandRebuild(at: now)
+        if let standing = storage.renewal.resume() { advance(standing, &outputs) }
         beginRebuildWhenDue(&outputs)
     }
 
     private mutating func beginRebuildWhenDue(_ outputs: inout [MemberOutput]) {
-        if renewal.isRebuildDue(at: now) { beginCopy(.point, &outputs) }
+        if storage.renewal.isRebuildDue(at: now) { beginCopy(.point, &outputs) }
     }
 
     // MARK: the copy
 
     mutating func onDefragment(_ client: ClientToken, _ outputs: inout [MemberOutput]) {
-        if renewal.ask(client) { beginCopy(.latest, &outputs) }
+        if storage.renewal.ask(client) { beginCopy(.latest, &outputs) }
     }
 
     private mutating func beginCopy(_ source: StoreCopySource, _ outputs: inout [MemberOutput]) {
-        renewal.begin(source, at: now)
-        durablePoint.begin(at: now)
+        storage.renewal.begin(source, at: now)
+        storage.durablePoint.begin(at: now)
         outputs.append(.copyStore(source))
     }
 
     private mutating func onStoreCopied(_ standing: StoreCopyStanding, _ outputs: inout [MemberOutput]) {
-        precondition(renewal.copy != nil, "a copy of the store that nobody wants: \(standing)")
+        precondition(storage.renewal.copy != nil, "a copy of the store that nobody wants: \(standing)")
         advance(standing, &outputs)
     }
 
     /// Brings the copy nearer to the store, or puts it in its place.
     private mutating func advance(_ standing: StoreCopyStanding, _ outputs: inout [MemberOutput]) {
         // What one that is overthrown lacks may be trimmed.
-        let rest = renewal.isUnderWay ? entries(after: standing) : []
-        let step = renewal.advance(
+        let rest = storage.renewal.isUnderWay ? entries(after: standing) : []
+        let step = storage.renewal.advance(
             standing, lacks: applier.applied.rawValue - min(standing.applied, applier.applied).rawValue,
             atHand: rest.count, isBatchAway: isBatchAway)
         switch step {
@@ -137,23 +137,23 @@ extension MemberCore {
         precondition(
             standing.applied == applier.applied && standing.revision == applier.ledger.revision,
             "the copy is not the store's equal: \(standing), applied \(applier.applied)")
-        renewal.switched(standing)
+        storage.renewal.switched(standing)
         outputs.append(.placeCopy)
-        isStoreSuspended = false
-        compaction.hasWork = true
+        storage.isSuspended = false
+        storage.compaction.hasWork = true
         onStoreHasRoom(&outputs)
         answerReady(&outputs)
     }
 
     private mutating func onCopyPlaced(_ outputs: inout [MemberOutput]) {
-        guard let copy = renewal.copy, case .switched(let standing, _) = copy.stage else {
-            preconditionFailure("a copy is in place that is not the store: \(renewal)")
+        guard let copy = storage.renewal.copy, case .switched(let standing, _) = copy.stage else {
+            preconditionFailure("a copy is in place that is not the store: \(storage.renewal)")
         }
         outputs.append(
             .report(
                 .storeMadeAnew(
-                    took: now.since(copy.begun), isWanted: renewal.hasWaiters || copy.source == .point,
-                    isAsked: renewal.hasWaiters)))
+                    took: now.since(copy.begun), isWanted: storage.renewal.hasWaiters || copy.source == .point,
+                    isAsked: storage.renewal.hasWaiters)))
         endCopy(nil, &outputs)
         onStored(standing.durable, &outputs)
         installWaiting(&outputs)
@@ -162,11 +162,11 @@ extension MemberCore {
     private mutating func onCopyNotPlaced(_ error: StoreError, _ outputs: inout [MemberOutput]) {
         guard error.code == .full else { return outputs.append(.fail(.place(error))) }
         onStoreFull(&outputs)
-        renewal.placeLater(at: now)
+        storage.renewal.placeLater(at: now)
     }
 
     private mutating func onCopyFailed(_ error: StoreError, _ outputs: inout [MemberOutput]) {
-        guard let copy = renewal.copy else {
+        guard let copy = storage.renewal.copy else {
             preconditionFailure("a copy failed that nobody wants: \(error)")
         }
         guard !copy.isOverthrown else {
@@ -174,22 +174,22 @@ extension MemberCore {
             return beginRebuildWhenDue(&outputs)
         }
         guard copy.source == .point else {
-            if error.code != .full || !renewal.putOff() { endCopy(error, &outputs) }
+            if error.code != .full || !storage.renewal.putOff() { endCopy(error, &outputs) }
             // There is no room for a copy, or the disk fails; the point that is due is taken in the other way.
-            durablePoint.begin(at: now)
+            storage.durablePoint.begin(at: now)
             return outputs.append(.makeDurable(upTo: applier.applied))
         }
         endCopy(error, &outputs)
         guard error.code == .full else { return outputs.append(.fail(.rebuild(error))) }
         onStoreFull(&outputs)
-        renewal.rebuildLater(at: now)
+        storage.renewal.rebuildLater(at: now)
     }
 
     private mutating func endCopy(_ error: StoreError?, _ outputs: inout [MemberOutput]) {
-        durablePoint.end()
+        storage.durablePoint.end()
         let result: Result<ServiceAnswer, ServiceError> =
             error.map { .failure(.internalFailure("\($0)")) } ?? .success(.done)
-        for client in renewal.end() { outputs.append(.answer(client, result)) }
+        for client in storage.renewal.end() { outputs.append(.answer(client, result)) }
     }
 
     // MARK: checkpoints
@@ -199,8 +199,8 @@ extension MemberCore {
     private mutating func onCheckpointArrived(
         _ id: CheckpointID, _ slot: Slot, _ outputs: inout [MemberOutput]
     ) {
-        guard !isBatchAway, !renewal.isSwitched else {
-            if let earlier = checkpoints.wait(id, slot) {
+        guard !isBatchAway, !storage.renewal.isSwitched else {
+            if let earlier = storage.checkpoints.wait(id, slot) {
                 outputs.append(.refuseCheckpoint(earlier, .isOvertaken))
             }
             return
@@ -209,38 +209,38 @@ extension MemberCore {
         // The store may hold the only copy of acknowledged writes.
         guard !hasLogConflict else { return outputs.append(.refuseCheckpoint(id, .isStopping)) }
         guard applier.applied < slot else { return outputs.append(.refuseCheckpoint(id, .isOld)) }
-        checkpoints.begin(id)
+        storage.checkpoints.begin(id)
         outputs.append(.installCheckpoint(id))
     }
 
     private mutating func onCheckpointNotInstalled(_ outputs: inout [MemberOutput]) {
-        checkpoints.end()
+        storage.checkpoints.end()
         step(.checkpointFailed(me), &outputs)
         resumeCopy(&outputs)
     }
 
     private mutating func installWaiting(_ outputs: inout [MemberOutput]) {
-        guard let arrival = checkpoints.takeWaiting() else { return }
+        guard let arrival = storage.checkpoints.takeWaiting() else { return }
         onCheckpointArrived(arrival.id, arrival.slot, &outputs)
     }
 
     /// The batch that was away is applied, or was not: what waited for it goes on, a checkpoint first.
     mutating func onBatchBack(_ outputs: inout [MemberOutput]) {
-        guard !isBatchAway, !renewal.isSwitched else { return }
+        guard !isBatchAway, !storage.renewal.isSwitched else { return }
         installWaiting(&outputs)
-        if !checkpoints.isInstalling { resumeCopy(&outputs) }
+        if !storage.checkpoints.isInstalling { resumeCopy(&outputs) }
     }
 
     private mutating func resumeCopy(_ outputs: inout [MemberOutput]) {
-        if let standing = renewal.resume() { advance(standing, &outputs) }
+        if let standing = storage.renewal.resume() { advance(standing, &outputs) }
     }
 
     /// Another store has come in the place of the one that was copied.
     mutating func overthrowCopy(_ outputs: inout [MemberOutput]) {
-        checkpoints.end()
-        let isAtHand = renewal.overthrow(stored: applier.applied)
+        storage.checkpoints.end()
+        let isAtHand = storage.renewal.overthrow(stored: applier.applied)
         if isAtHand { outputs.append(.discardCopy) }
         // Whoever waits for a store that is made anew has one, unless a copy is still to be heard of.
-        if isAtHand || renewal.copy == nil { endCopy(nil, &outputs) }
+        if isAtHand || storage.renewal.copy == nil { endCopy(nil, &outputs) }
     }
 }

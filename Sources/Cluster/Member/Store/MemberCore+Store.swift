@@ -27,14 +27,14 @@ extension MemberCore {
             wasReadOnly && !applier.ledger.migration.isReadOnly
             || wasImporting && applier.ledger.migration.importedSpace == nil
         if hasBecomeWritable, isLeading { leases.promote(now: now) }
-        if batch.consequences.hasCompacted { compaction.hasWork = true }
+        if batch.consequences.hasCompacted { storage.compaction.hasWork = true }
         for result in batch.results { settle(result, &outputs) }
         for change in batch.changes { settle(change, &outputs) }
         if batch.hasNoop { proposals.noteNewLeader() }
         followComparisons(in: batch, &outputs)
         endIfDivergent(&outputs)
-        durablePoint.note(entries: batch.entries)
-        if !batch.changes.isEmpty { durablePoint.noteConfiguration() }
+        storage.durablePoint.note(entries: batch.entries)
+        if !batch.changes.isEmpty { storage.durablePoint.noteConfiguration() }
         if batch.hasChangedMembers { outputs.append(.membersChanged) }
         step(.applied(upTo: applier.applied), &outputs)
         answerReady(&outputs)
@@ -53,12 +53,12 @@ extension MemberCore {
         applier.enter(try Applier(applier.ledger.families, from: reader))
         comparison.storeWasReplaced(at: now)
         overthrowCopy(&outputs)
-        isStoreSuspended = false
-        room.hasFlushFailed = false
+        storage.isSuspended = false
+        storage.space.hasFlushFailed = false
         onStoreHasRoom(&outputs)
         try restoreLeases(from: reader)
-        durablePoint = DurablePoint(now: now)
-        compaction.hasWork = true
+        storage.durablePoint = DurablePoint(now: now)
+        storage.compaction.hasWork = true
         outputs.append(.membersChanged)
         step(.checkpointInstalled(upTo: applier.applied, configuration), &outputs)
         answerReady(&outputs)
@@ -76,27 +76,27 @@ extension MemberCore {
     }
 
     /// Whether there may be something to remove, also while something else comes first.
-    package var hasCompactionLeft: Bool { compaction.hasWork || isStoreSuspended }
+    package var hasCompactionLeft: Bool { storage.compaction.hasWork || storage.isSuspended }
 
     /// Whether a client waits for the removal, or writes may soon be refused for lack of the space that it frees.
     package var isCompactionUrgent: Bool {
         let quota: Int = settings.limits.quotaBytes
-        return compaction.isAwaited || room.isWanting || quota > 0 && room.countedBytes > quota / 10 * 9
+        return storage.compaction.isAwaited || storage.space.isWanting || quota > 0 && storage.space.countedBytes > quota / 10 * 9
     }
 
     mutating func onCompacted(_ step: CompactionStep, _ outputs: inout [MemberOutput]) {
         applier.adopt(step)
         onStoreHasRoom(&outputs)
-        compaction.hasWork = step.isLeft
+        storage.compaction.hasWork = step.isLeft
         guard !step.isLeft else { return }
-        for client in compaction.take(upTo: applier.ledger.compactRevision) {
+        for client in storage.compaction.take(upTo: applier.ledger.compactRevision) {
             outputs.append(.answer(client, .success(.done)))
         }
     }
 
     mutating func compactOnItsOwn(_ outputs: inout [MemberOutput]) {
         let ledger = applier.ledger
-        let revision = compaction.compactor.due(
+        let revision = storage.compaction.compactor.due(
             revision: ledger.revision, compacted: ledger.compactRevision, now: now, isLeading: isLeading)
         guard let revision, !ledger.migration.isReadOnly else { return }
         // Skipped revisions do not count as kept, so the history before a jump stays until enough have followed it.
@@ -110,25 +110,25 @@ extension MemberCore {
     /// What was to be written is tried again every second. Reads go on; what may need room is refused before it
     /// reaches the log.
     mutating func onStoreFull(_ outputs: inout [MemberOutput]) {
-        if !room.isStoreFull { outputs.append(.report(.storeFull)) }
-        room.storeIsFull(at: now)
+        if !storage.space.isStoreFull { outputs.append(.report(.storeFull)) }
+        storage.space.storeIsFull(at: now)
         raiseNoSpaceAlarm(&outputs)
     }
 
     mutating func onStoreHasRoom(_ outputs: inout [MemberOutput]) {
-        guard room.isStoreFull else { return }
-        room.isStoreFull = false
+        guard storage.space.isStoreFull else { return }
+        storage.space.isStoreFull = false
         outputs.append(.report(.storeHasRoom))
     }
 
     mutating func onLogFull(_ isFull: Bool, _ outputs: inout [MemberOutput]) {
-        room.isLogFull = isFull
+        storage.space.isLogFull = isFull
         outputs.append(.report(.logFull(isFull)))
         if isFull { raiseNoSpaceAlarm(&outputs) }
     }
 
     mutating func onLogSpaceLow(_ isLow: Bool, _ outputs: inout [MemberOutput]) {
-        room.isLogSpaceLow = isLow
+        storage.space.isLogSpaceLow = isLow
         outputs.append(.report(.logSpaceLow(isLow)))
         if isLow { raiseNoSpaceAlarm(&outputs) }
     }
@@ -137,26 +137,34 @@ extension MemberCore {
     mutating func measure(_ store: StoreReading, _ outputs: inout [MemberOutput]) {
         let quota = settings.limits.quotaBytes
         let backlogBytes = Int(applier.ledger.migration.standby?.bytes ?? 0)
-        durablePoint.note(backlogBytes: backlogBytes)
-        let countedBytes = store.bytesInUse - store.exemptBytes - durablePoint.retainedBacklogBytes
+        storage.durablePoint.note(backlogBytes: backlogBytes)
+        let countedBytes = store.bytesInUse - store.exemptBytes - storage.durablePoint.retainedBacklogBytes
         dropBacklogIfShort(backlogBytes, beside: countedBytes, store)
-        room.isOverQuota = quota > 0 && countedBytes > quota
-        room.isStoreSpaceLow = store.isSpaceLow
-        room.countedBytes = countedBytes
-        if room.isStoreSpaceLow || room.isOverQuota && isShortageCertain { raiseNoSpaceAlarm(&outputs) }
+        storage.space.isOverQuota = quota > 0 && countedBytes > quota
+        storage.space.isStoreSpaceLow = store.isSpaceLow
+        storage.space.countedBytes = countedBytes
+        if storage.space.isStoreSpaceLow || storage.space.isOverQuota && isShortageCertain { raiseNoSpaceAlarm(&outputs) }
         checkQuota(&outputs)
         // With a tenth to spare, so that the alarm does not come and go with every write.
-        if !room.isWanting, quota <= 0 || countedBytes < quota / 10 * 9 { disarmNoSpace(&outputs) }
+        if !storage.space.isWanting, quota <= 0 || countedBytes < quota / 10 * 9 { disarmNoSpace(&outputs) }
         updateFollowerRetention(storeBytes: store.bytesInUse)
         // A copy brings a point of its own; one of the store that it replaces would let the log be trimmed for nothing.
         let isDue =
-            !renewal.isUnderWay
-            && durablePoint.isDue(
+            !storage.renewal.isUnderWay
+            && storage.durablePoint.isDue(
                 at: now, entryLimit: settings.checkpointEntries, store)
         if isDue {
-            durablePoint.begin(at: now)
+            storage.durablePoint.begin(at: now)
             outputs.append(.makeDurable(upTo: applier.applied))
         }
+    }
+
+    /// A log that is larger than the store would take longer to send than a checkpoint.
+    private mutating func updateFollowerRetention(storeBytes: Int) {
+        let limit: Int = min(settings.followerLogBytes, max(storeBytes, settings.largeStoreBytes))
+        replica.followerRetention = FollowerRetention(
+            limitBytes: storage.space.isDiskShort ? 0 : limit,
+            coversAllFollowers: storeBytes >= settings.largeStoreBytes)
     }
 
     /// A standby that is down must not stop its primary. Its backlog goes when it takes half of the room below the quota,
@@ -169,7 +177,7 @@ extension MemberCore {
         let isNearQuota: Bool = quota > 0 && countedBytes + 2 * backlogBytes > quota / 10 * 9
         let isDiskNeeded: Bool = store.isSpaceLow && !hasAvailableQuorum(countingSelf: false)
         guard isNearQuota && backlogBytes > quota / 32 || isDiskNeeded && backlogBytes > 1 << 20,
-            leader != nil, !isStopping, room.alarmIsDue(at: now)
+            leader != nil, !isStopping, storage.space.alarmIsDue(at: now)
         else { return }
         propose(MigrationCommand(.dropBacklog).command, .raiseAlarm)
     }
@@ -185,7 +193,7 @@ extension MemberCore {
     mutating func setNoSpace(_ raised: Bool, _ outputs: inout [MemberOutput]) {
         let alarm = Alarm(member: me.rawValue, kind: .noSpace)
         guard leader != nil, !isStopping, applier.ledger.alarms.contains(alarm) != raised,
-            room.alarmIsDue(at: now)
+            storage.space.alarmIsDue(at: now)
         else { return }
         outputs.append(.report(raised ? .raisesNoSpace : .disarmsNoSpace))
         propose(LedgerCommand.setAlarm(alarm, raised: raised), .raiseAlarm)

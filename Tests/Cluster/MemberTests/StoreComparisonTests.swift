@@ -5,7 +5,7 @@ import Testing
 
 @testable import Member
 
-@Suite("Comparing the members' stores") struct ComparisonDeskTests {
+@Suite("Comparing the members' stores") struct StoreComparisonTests {
     private static let start = Instant.zero + .seconds(100)
     private static let members = [1, 2, 3].map { ProcessID($0) }
     private static let three = Configuration(voters: members, learners: [ProcessID(4)])
@@ -18,7 +18,7 @@ import Testing
             .commands(at: slot)
     }
 
-    private func deliver(_ commands: [ComparisonCommand], to desk: inout ComparisonDesk) {
+    private func deliver(_ commands: [ComparisonCommand], to desk: inout StoreComparison) {
         for case .found(let value, let slot, let member) in commands {
             desk.note(value, at: slot, of: ProcessID(member))
         }
@@ -27,8 +27,8 @@ import Testing
     private func desk(
         _ found: [UInt64: UInt64], sources: [UInt64: [UInt64]?] = [:], at slot: Slot = Slot(7),
         every interval: TimeSpan? = .seconds(10)
-    ) -> ComparisonDesk {
-        var desk = ComparisonDesk(every: interval, atStart: false, now: Self.start)
+    ) -> StoreComparison {
+        var desk = StoreComparison(every: interval, atStart: false, now: Self.start)
         desk.begin(at: Slot(7), alarms: [], now: Self.start)
         for (member, digest) in found {
             deliver(commands(member, digest, sources[member, default: []], at: slot), to: &desk)
@@ -42,7 +42,7 @@ import Testing
 
     /// The seconds after the start at which the member asks.
     private func asks(
-        _ desk: inout ComparisonDesk, at seconds: [UInt64], isCoordinator: Bool = true, isCopy: Bool = false
+        _ desk: inout StoreComparison, at seconds: [UInt64], isCoordinator: Bool = true, isCopy: Bool = false
     ) -> [UInt64] {
         seconds.filter {
             desk.isDue(

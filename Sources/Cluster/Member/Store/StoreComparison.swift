@@ -6,7 +6,7 @@ import Paxos
 ///
 /// The simulator holds members against the same digest, so each of its runs with comparisons also looks for a
 /// member that is put out of service without cause.
-struct ComparisonDesk: Sendable {
+struct StoreComparison: Sendable {
     /// How soon a member whose store is a copy asks for a comparison.
     static let confirmationDelay: TimeSpan = .seconds(60)
     private static let backoffRange: ClosedRange<UInt64> = 2...64

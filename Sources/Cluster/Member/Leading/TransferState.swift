@@ -2,7 +2,7 @@ import Automata
 
 /// Leadership on its way to another member: who waits for it, how far this member is with leaving it before it stops,
 /// and which members that stop wait for a word from this one.
-struct TransferDesk: Sendable {
+struct TransferState: Sendable {
     /// Leadership on its way to another member, because this one is about to stop.
     struct Handover: Sendable {
         /// Not asked yet, the best first.

@@ -1,7 +1,7 @@
 import Automata
 
 /// What of the history goes: when by itself, whether something is left to be removed, and who waits for that.
-struct CompactionDesk: Sendable {
+struct CompactionState: Sendable {
     var compactor: AutoCompactor
     /// There may be something to remove physically.
     var hasWork = true

@@ -1,7 +1,7 @@
 import Paxos
 
 /// Checkpoints that lie complete beside the store: which of them waits, and which is being installed.
-struct CheckpointDesk: Sendable {
+struct CheckpointQueue: Sendable {
     /// Until the batch that is away is back, or the copy that is the store is in place.
     private var waiting: (id: CheckpointID, slot: Slot)?
     /// The host moves it into place.

@@ -2,17 +2,6 @@ import Automata
 import Coordination
 import Paxos
 
-/// What one member has said about the commands that it understands.
-public struct MemberVersions: Hashable, Sendable {
-    public var process: ProcessID
-    public var commands: CommandVersions
-
-    public init(_ process: ProcessID, _ commands: CommandVersions) {
-        self.process = process
-        self.commands = commands
-    }
-}
-
 /// The replicated record of which members understand which command versions, like etcd's cluster version.
 ///
 /// It is stored as `ClusterSettings.Key.commandVersions`, which release 0.5 keeps without reading it.
@@ -20,6 +9,10 @@ struct VersionRecord: Hashable, Sendable {
     let commands: CommandVersions
     /// In ascending order.
     let members: [ProcessID]
+
+    func lists(_ member: ProcessID, version: UInt8, space: SpaceID) -> Bool {
+        members.contains(member) && commands.understands(version: version, of: space)
+    }
 
     /// The encoded versions and the member IDs, as two lists of decimal numbers, such as `1,4,5;11,12,13`.
     var text: String {

@@ -1,7 +1,7 @@
 import Automata
 
 /// Whether there is room for what clients write, on the store's disk and the log's and within the quota.
-struct Room: Sendable {
+struct SpaceMonitor: Sendable {
     var isStoreFull = false
     var isStoreSpaceLow = false
     var isLogFull = false

@@ -1,0 +1,21 @@
+import Automata
+import Paxos
+
+/// What a member knows about the files of its store, and the work on them that is due or under way.
+struct StorageState: Sendable {
+    var space = SpaceMonitor()
+    var durablePoint: DurablePoint
+    var renewal: StoreRenewal
+    var checkpoints = CheckpointQueue()
+    var compaction: CompactionState
+    /// An fsync has failed. Nothing is read or written until another store has replaced this one.
+    var isSuspended: Bool = false
+    /// The batch that the last search for expired leases found on the apply thread.
+    var runningBatch: (after: Slot, since: Instant)?
+
+    init(stored: Slot, _ autoCompaction: AutoCompaction, now: Instant) {
+        durablePoint = DurablePoint(now: now)
+        renewal = StoreRenewal(stored: stored)
+        compaction = CompactionState(autoCompaction)
+    }
+}
