@@ -50,6 +50,24 @@ def test_a_restore_keeps_the_lock_on_the_same_and_on_a_new_cluster(saved, fresh)
         assert api.put(f"kv/lock?acquire={create_session(api)}") is False
 
 
+def test_a_restore_keeps_the_lock_while_a_member_has_been_down_since_the_others_started(saved):
+    _, holder, path = saved
+    with Agents(3) as cluster:
+        # The leader's periodic work records the members' command versions, and later ends this lease.
+        gateway = cluster.members[0].gateway
+        gateway.put("marker", "", lease=gateway.call("/v3/lease/grant", {"TTL": 2})["ID"])
+        until(30, lambda: not gateway.range("marker").get("kvs"), "the lease does not expire")
+        for member in cluster.members:
+            member.kill()
+        survivors = cluster.members[:2]
+        for member in survivors:
+            member.start()
+        cluster.wait_ready(members=survivors)
+        api = cluster.of(survivors[0])
+        assert snapshot(api, "restore", path) == "Restored snapshot\n"
+        assert api.get("kv/lock")[0]["Session"] == holder
+
+
 def test_a_restore_into_a_new_cluster_repeats_no_fencing_token(saved, fresh):
     def token(api, key):
         session = create_session(api)

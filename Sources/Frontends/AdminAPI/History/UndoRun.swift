@@ -131,10 +131,6 @@ struct UndoRun {
         let answers: [Result<ServiceAnswer, ServiceError>] = await server.call(
             all: change + (counters.isEmpty ? [] : [.command(SequenceCounters(counters).command)]))
         switch answers.dropFirst(change.count).first {
-        case .failure(.notUnderstoodByAll)?:
-            report.warn(
-                "A member is down and its release is unknown, so restored parents number their sequential children anew. Run the undo again when all members are up."
-            )
         case .failure(let error)?: throw error
         case .success(.outcome(TreeOutcome.refused(.ledger(let refusal), _, _), _))?:
             throw AdminFailure(refusal: refusal)
