@@ -19,13 +19,13 @@ import Testing
             exceptions: [
                 "ProgramSnapshot+Files.swift", "ServerMembership.swift", "ServerProcess+Rejoining.swift",
                 "JournalFile.swift",
-                // This writes the new file's own inode generation into it.
+                // This writes the new file's own birth time into it.
                 "DirectoryOrigin.swift",
             ]),
         Rule(
             pattern: #"(?:^|[^.\w]|Glibc\.)fsync\(|\bO_TRUNC\b"#,
             remedy: "use LocalFile.write, LocalFile.replace or LocalFile.synchronizeDirectory",
-            // These need the file's descriptor, for a lock and for the inode's generation.
+            // These need the file's descriptor, for a lock and for the inode's birth time.
             exceptions: ["NodeIDFile.swift", "DirectoryOrigin.swift"]),
         Rule(
             pattern: #"\bO_RDONLY\b|\bfopen\(|\b(?:Data|String)\(contentsOf"#,

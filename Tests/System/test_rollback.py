@@ -1,14 +1,16 @@
-"""Members that come back on an old copy of their data directory, or whose disk has lost the end of the WAL."""
+"""Members that come back on an old copy of their data directory or machine, or whose disk has lost the end of the WAL."""
 
 import shutil
 import signal
 import subprocess
-import tempfile
+from contextlib import closing
 from pathlib import Path
 
 import pytest
+from harness import places
 from harness.gateway import GatewayError, decode
-from harness.servers import Cluster, until
+from harness.relay import Relay
+from harness.servers import Cluster, Member, free_port, until
 
 
 def server_log(member):
@@ -107,14 +109,66 @@ def test_a_restarted_follower_is_witness_enough_for_a_rollback():
         assert c.gateway.range("only on a and b")["kvs"]
 
 
-# /dev/shm is a tmpfs, which has birth times but no inode generations.
-@pytest.mark.parametrize(("is_in_place", "parent"), [(False, None), (True, None), (False, "/dev/shm")])
-def test_a_copied_directory_waits_for_the_member_that_knows_more(is_in_place, parent):
-    with tempfile.TemporaryDirectory(dir=parent) as folder, Cluster("synod", size=3, directory=folder) as cluster:
+@pytest.mark.parametrize("is_third_down", [False, True])
+def test_a_machine_that_is_reverted_with_its_memory_gives_up_its_vote(is_third_down):
+    """A frozen process is the snapshot. The machine's later life is another process, to which a relay leads meanwhile."""
+    cluster = Cluster("synod", size=3)
+    b = cluster.members[1]
+    b.listen_peer_port = free_port()
+    with closing(Relay(b.peer_port, b.listen_peer_port)) as relay, cluster:
+        roles(cluster)
+        later = Member(cluster, b.index, "later")
+        later.name, later.peer_port = b.name, b.peer_port
+        b.signal(signal.SIGSTOP)
+        subprocess.run(["cp", "-a", "--sparse=always", b.directory, later.directory], check=True)
+        Path(later.directory, "origin").unlink(missing_ok=True)
+        relay.target = later.listen_peer_port
+        later.start()
+        try:
+            cluster.wait_ready(members=[later])
+            a, c = cluster.members[0], cluster.members[2]
+            put(a, "balance", "new")
+            write_until_remembered(a, c)
+        finally:
+            later.kill()
+        if is_third_down:
+            a.kill()
+        relay.target = b.listen_peer_port
+        b.signal(signal.SIGCONT)
+        wait_for_line(b, "has forgotten votes")
+        if is_third_down:
+            assert is_refused(lambda: balance(c))
+            a.start()
+        expect_full_recovery(cluster)
+
+
+def test_a_directory_is_no_copy_when_it_is_reached_through_overlayfs(tmp_path):
+    with Cluster("synod", size=3) as cluster:
+        a, b, c = roles(cluster)
+        assert c.stop() == 0
+        assert b.stop() == 0
+        lower, work, view = (Path(cluster.directory, name) for name in ("lower", "work", "view"))
+        for folder in lower, work, view:
+            folder.mkdir()
+        mount = f"mount -t overlay overlay -o lowerdir={lower},upperdir={b.directory},workdir={work} {view}"
+        if subprocess.run(["unshare", "--mount", "sh", "-c", mount], capture_output=True, check=False).returncode:
+            pytest.skip("overlayfs cannot be mounted on this directory")
+        wrapper = tmp_path / "synod"
+        wrapper.write_text(f"""#!/bin/sh\nexec unshare --mount sh -c '{mount} && exec "$@"' sh {places.synod()} "$@"\n""")
+        wrapper.chmod(0o700)
+        b.binary, b.directory = str(wrapper), str(view)
+        b.start()
+        cluster.wait_ready(members=[a, b])
+        assert "is a copy" not in server_log(b)
+
+
+@pytest.mark.parametrize("is_in_place", [False, True])
+def test_a_copied_directory_waits_for_the_member_that_knows_more(is_in_place):
+    with Cluster("synod", size=3) as cluster:
         a, b, c = roles(cluster)
         origin = Path(b.directory, "origin")
         if origin.exists() and not origin.read_bytes():
-            pytest.skip("this file system has neither inode generations nor birth times")
+            pytest.skip("this file system has no birth times")
         assert c.stop() == 0
         take_copy(b, as_snapshot=False)
         write_until_remembered(a, b)

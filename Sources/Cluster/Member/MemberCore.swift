@@ -121,8 +121,9 @@ public struct MemberCore: Automaton, Sendable {
             replica.freeTrimmed()
             onBeat(reading, &outputs)
             lookAround()
-        case .reached(let processes):
-            onReached(processes, &outputs)
+        case .reached(let processes): onReached(processes, &outputs)
+        case .connected(let process):
+            voteMemory.onConnected(process)
             reportVotes(&outputs)
         case .absent(let process): step(.absent(process), &outputs)
         case .understood(let versions): peers.handshakes = versions
@@ -188,7 +189,7 @@ public struct MemberCore: Automaton, Sendable {
             }
             outputs.append(.persist(record))
         case .send(let message, let receiver, let record):
-            guard exchangesVotes(with: receiver) else { return }
+            guard mayExchange(message, with: receiver) else { return }
             outputs.append(.send(.replica(message), to: receiver, after: record))
         case .setTimer(let timer, let range): outputs.append(.setTimer(timer, after: range))
         case .cancelTimer(let timer): outputs.append(.cancelTimer(timer))
@@ -255,7 +256,7 @@ public struct MemberCore: Automaton, Sendable {
     ) {
         switch message {
         case .replica(let message):
-            guard exchangesVotes(with: sender) else { return }
+            guard mayExchange(message, with: sender) else { return }
             // While the store is full, what is chosen gathers here. Past the bound this process takes no more, as if
             // the network had lost it, and catches up later.
             if applier.queuedEntries > Self.queuedEntriesLimit, case .accept = message { return }

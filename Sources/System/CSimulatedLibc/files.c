@@ -130,12 +130,6 @@ int fstatfs(int descriptor, struct statfs *system) {
     return 0;
 }
 
-int ioctl(int descriptor, unsigned long request, void *argument) {
-    if (request != FS_IOC_GETVERSION) return KERNEL(ioctl, descriptor, request, (long)argument);
-    *(uint32_t *)argument = machine.generation;
-    return 0;
-}
-
 static long submit(struct context *context, const struct iocb *write) {
     struct file *file = object_of(write->aio_fildes, &file_operations);
     if (!file) return fail(EBADF);
@@ -183,6 +177,10 @@ long file_call(long number, const long a[6]) {
         return 0;
     case SYS_io_submit: return submit((struct context *)a[0], *(struct iocb **)a[2]);
     case SYS_io_getevents: return collect((struct context *)a[0], (int)a[1] > 0, (struct io_event *)a[3]);
+    case SYS_statx:
+        if (a[3] != STATX_BTIME) return kernel_call(number, a);
+        *(struct statx *)a[4] = (struct statx){.stx_mask = STATX_BTIME, .stx_btime.tv_sec = machine.generation};
+        return 0;
     case SYS_io_destroy: wait_until(is_idle, (void *)a[0], NEVER); return 0;
     default: return kernel_call(number, a);
     }

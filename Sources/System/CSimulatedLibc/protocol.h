@@ -61,7 +61,7 @@ struct sim_machine {
     int64_t wall_clock_error;
     /// The longest time that an fsync takes.
     uint64_t sync_nanoseconds;
-    /// The inode generation of every file. It changes when the files are copied, but not in a snapshot of the disk.
+    /// The birth time of every file, in seconds. It changes when the files are copied, but not in a snapshot of the disk.
     uint64_t generation;
     /// Reading this 4 KiB block fails with EIO. The inode is 0 if there is none.
     uint64_t unreadable_inode, unreadable_block;

@@ -19,7 +19,7 @@ struct MemberDesk {
     var keysPerLease: Int = 0
     private var records: UInt64 = 0
 
-    /// - Parameter hasHeardPeers: whether members 2 to 4 have vouched for this one; see `VoteMemory`.
+    /// - Parameter hasHeardPeers: whether members 2 to 4 have checked this one's votes; see `VoteMemory`.
     init(
         process: UInt64 = 1, voters: [UInt64] = [1], store: MemoryStore = MemoryStore(),
         recovered: ReplicaDurableState? = nil, hasHeardPeers: Bool = true,

@@ -11,17 +11,17 @@ import Testing
         VotePosition(promised: Ballot(round: round, process: ProcessID(2)), slot: Slot(slot))
     }
 
-    private static func mark(run: UInt64, _ slot: UInt64, round: UInt64 = 1) -> VoteMark {
-        VoteMark(disk: nil, run: run, position: position(slot, round: round))
+    private static func mark(_ slot: UInt64, round: UInt64 = 1, disk: DiskID? = nil) -> VoteMark {
+        VoteMark(disk: disk, run: 6, position: position(slot, round: round))
     }
 
     private static func entry(_ number: UInt64) -> Entry {
         .payload(ProposalID(process: ProcessID(2), number: number), Payload([]))
     }
 
-    private func report(remembering mark: VoteMark? = nil, receiverRun: UInt64? = 7) -> VoteReport {
+    private func report(remembering mark: VoteMark? = nil, response: UInt64? = 7) -> VoteReport {
         VoteReport(
-            disk: nil, run: 100, position: Self.position(3), receiverRun: receiverRun, remembered: mark,
+            disk: nil, challenge: 100, position: Self.position(3), response: response, remembered: mark,
             wantsReply: false, landmarks: Landmarks(), conflict: nil)
     }
 
@@ -37,49 +37,90 @@ import Testing
     }
 
     private func admits(_ desk: inout MemberDesk, _ process: UInt64) -> Bool {
-        desk.member.exchangesVotes(with: ProcessID(process))
+        desk.member.voteMemory.admits(ProcessID(process))
     }
 
-    @Test("a mark is compared with the start that followed its run")
-    func verdicts() {
-        let starts: [VoteMark] = [Self.mark(run: 1, 0), Self.mark(run: 2, 10), Self.mark(run: 3, 20)]
-        var own = OwnVotes(recovered: Self.position(20))
-        #expect(own.verdict(on: Self.mark(run: 1, 10), starts: starts) == .intact)
-        #expect(own.verdict(on: Self.mark(run: 2, 20), starts: starts) == .intact)
-        #expect(own.verdict(on: Self.mark(run: 3, 20), starts: starts) == .intact)
-        #expect(own.verdict(on: Self.mark(run: 2, 21), starts: starts) == .wentBack)
-        #expect(own.verdict(on: Self.mark(run: 2, 0, round: 2), starts: starts) == .wentBack)
-        #expect(own.verdict(on: Self.mark(run: 3, 21), starts: starts) == .wentBack)
-        #expect(own.verdict(on: Self.mark(run: 99, 21), starts: starts) == .wentBack)
-        // It has passed the mark since, but on another branch.
-        #expect(own.verdict(on: Self.mark(run: 1, 11), starts: starts) == .votedAfterRollback)
-        own.note(.promised(Ballot(round: 5, process: ProcessID(3))))
-        #expect(own.verdict(on: Self.mark(run: 2, 21), starts: starts) == .votedAfterRollback)
+    private func hasEnded(_ desk: MemberDesk) -> Bool {
+        desk.others.contains { if case .fail(.wentBack) = $0 { true } else { false } }
     }
 
-    @Test(
-        "a vote after a forgotten run is a conflict, also if the witness remembers no later vote of that run")
-    func forgottenRun() {
-        let starts = [Self.mark(run: 1, 0), Self.mark(run: 3, 5)]
-        var own = OwnVotes(recovered: Self.position(5))
-        #expect(own.verdict(on: Self.mark(run: 2, 5), starts: starts) == .wentBack)
-        own.note(.promised(Ballot(round: 2, process: ProcessID(3))))
-        #expect(own.verdict(on: Self.mark(run: 2, 5), starts: starts) == .votedAfterRollback)
-        let restarted = OwnVotes(recovered: Self.position(9))
-        #expect(
-            restarted.verdict(on: Self.mark(run: 2, 6), starts: starts + [Self.mark(run: 4, 9)])
-                == .votedAfterRollback)
+    /// A WAL with ten entries at the ballot of `position`.
+    private func log() throws -> ReplicaDurableState {
+        var state = ReplicaDurableState(bootstrap: Configuration(voters: [1, 2, 3].map { ProcessID($0) }))
+        let entries: [Entry] = (1...10).map(Self.entry)
+        try state.absorb(
+            .accepted(.init(ballot: Self.position(0).promised, first: Slot(1), entries: entries, chosenUpTo: .zero)))
+        return state
     }
 
-    @Test("a member whose own record is lost is not taken for one that went back")
-    func lostRecord() {
-        let own = OwnVotes(recovered: Self.position(20))
-        #expect(own.verdict(on: Self.mark(run: 2, 20), starts: [Self.mark(run: 3, 20)]) == .intact)
+    @Test("a restarted member accounts for its WAL, and for the last write that it repairs", arguments: [false, true])
+    func restart(isRepairing: Bool) throws {
+        for (mark, isForgotten) in [
+            (Self.mark(10), false), (Self.mark(11), !isRepairing), (Self.mark(0, round: 2), true),
+            (Self.mark(0, round: 2, disk: DiskID(5)), false),
+        ] {
+            var recovered: ReplicaDurableState = try log()
+            if isRepairing { recovered.doubtLastWrites() }
+            var desk = try MemberDesk(recovered: recovered, hasHeardPeers: false)
+            desk.tell(.received(.votes(report(remembering: mark)), from: ProcessID(2)))
+            #expect(hasEnded(desk) == isForgotten, "\(mark)")
+        }
+    }
+
+    @Test("the end of a WAL repair lets a later revert be noticed")
+    func revertAfterRepair() throws {
+        var recovered: ReplicaDurableState = try log()
+        recovered.doubtLastWrites()
+        var desk = try MemberDesk(recovered: recovered)
+        desk.tell(.reached([ProcessID(2)]))
+        let ballot: Ballot = Self.position(0).promised
+        let pulse = ReplicaMessage.Heartbeat(ballot: ballot, round: 1, chosenUpTo: Slot(10), isPulse: true)
+        desk.tell(.received(.replica(.heartbeat(pulse)), from: ProcessID(2)))
+        desk.put("key")
+        let own = Entry.payload(ProposalID(process: ProcessID(1), number: 1), Payload([]))
+        let accept = ReplicaMessage.Accept(
+            ballot: ballot, epoch: 1, first: Slot(11), entries: [own], chosenUpTo: Slot(11))
+        desk.tell(.received(.replica(.accept(accept)), from: ProcessID(2)))
+        try #require(!desk.member.replica.isRepairingLog)
+        desk.beat()
+        desk.tell(.received(.votes(report(remembering: Self.mark(11))), from: ProcessID(3)))
+        #expect(!hasEnded(desk))
+        desk.tell(.received(.votes(report(remembering: Self.mark(12))), from: ProcessID(3)))
+        #expect(hasEnded(desk))
+    }
+
+    @Test("a check ends only after the peer has seen the mark of its own disk")
+    func challengeOfDisk() throws {
+        var desk: MemberDesk = try started(voters: [1, 2])
+        var first: VoteReport = report()
+        first.disk = DiskID(0x100)
+        desk.tell(.received(.votes(first), from: ProcessID(2)))
+        #expect(!admits(&desk, 2))
+        guard case .votes(let reply)? = desk.sent.last?.message else {
+            Issue.record("the member has not replied")
+            return
+        }
+        #expect(reply.remembered?.disk == first.disk && reply.position == nil)
+        first.response = reply.challenge
+        desk.tell(.received(.votes(first), from: ProcessID(2)))
+        #expect(admits(&desk, 2))
+    }
+
+    @Test("a member of release 0.5 that has voted after a rollback stops no other member")
+    func olderConflict() throws {
+        var desk: MemberDesk = try started(voters: [1, 2])
+        var other: VoteReport = report()
+        other.conflict = .votedAfterRollback(ProcessID(2), witness: ProcessID(1))
+        desk.tell(.received(.votes(other), from: ProcessID(2)))
+        #expect(!desk.member.hasLogConflict)
+        other.conflict = .differentEntries(Slot(1), ProcessID(2), ProcessID(3))
+        desk.tell(.received(.votes(other), from: ProcessID(2)))
+        #expect(desk.member.hasLogConflict)
     }
 
     @Test("peers hear only of durable votes")
     func durablePosition() {
-        var own = OwnVotes(recovered: VotePosition())
+        var own = OwnVotes(.joining)
         for round: UInt64 in 1...3 { own.note(.promised(Self.position(0, round: round).promised)) }
         own.onDurable(upTo: 2)
         #expect(own.durable <= Self.position(0, round: 2))
@@ -98,7 +139,7 @@ import Testing
         desk.beat()
         #expect(admits(&desk, 2) == !isCopy)
         // A report from before this run says nothing about what its sender has learned since.
-        desk.tell(.received(.votes(report(receiverRun: 6)), from: ProcessID(3)))
+        desk.tell(.received(.votes(report(response: 6)), from: ProcessID(3)))
         #expect(!admits(&desk, 3))
         desk.tell(.received(.votes(report()), from: ProcessID(3)))
         #expect(admits(&desk, 2) && admits(&desk, 3))
@@ -154,11 +195,10 @@ import Testing
         arguments: [[1, 2, 3], [1]] as [[UInt64]])
     func wentBack(voters: [UInt64]) throws {
         var desk: MemberDesk = try started(voters: voters)
-        desk.tell(.received(.votes(report(remembering: Self.mark(run: 6, 5))), from: ProcessID(2)))
+        desk.tell(.received(.votes(report(remembering: Self.mark(5))), from: ProcessID(2)))
         desk.pass(.seconds(5))
         desk.beat()
-        let hasEnded: Bool = desk.others.contains { if case .fail(.wentBack) = $0 { true } else { false } }
-        #expect(hasEnded == (voters.count > 1))
+        #expect(hasEnded(desk) == (voters.count > 1))
         #expect(admits(&desk, 2) == (voters.count == 1))
     }
 
@@ -197,6 +237,39 @@ import Testing
         }
     }
 
+    @Test("landmarks show a fork in a trimmed slot, but nothing about slots that were skipped")
+    func trimmedFork() throws {
+        var landmarks = Landmarks()
+        landmarks.note([.noop] + (2...9).map(Self.entry), from: Slot(1))
+        landmarks.note((20...29).map(Self.entry), from: Slot(20))
+        let contradicted: [UInt64] = (0...30).filter { landmarks.contradict(Landmark(.noop, at: Slot($0))) }
+        #expect(contradicted == Array(2...9) + Array(20...29))
+        #expect(!landmarks.contradict(Landmark(Self.entry(99), at: Slot(5))))
+
+        var record = VoteRecord()
+        record.landmarks = landmarks
+        var desk: MemberDesk = try started()
+        var recovered = ReplicaDurableState(bootstrap: desk.member.replica.configuration)
+        desk.member.voteMemory = VoteMemory(
+            stored: record, settings: desk.member.replica.settings, run: 7, isCopy: false, recovered: &recovered)
+        var other: VoteReport = report()
+        other.landmarks = Landmarks([Landmark(.noop, at: Slot(5))])
+        desk.tell(.received(.votes(other), from: ProcessID(2)))
+        #expect(desk.member.hasLogConflict)
+    }
+
+    @Test("a record of release 0.5 keeps its marks, its latest landmark and its conflict")
+    func olderRecord() throws {
+        let starts: [UInt8] = [1, 0, 9, 1, 2, 0]
+        let peers: [UInt8] = [1, 2, 0, 6, 1, 2, 4]
+        let landmarks: [UInt8] = [2, 1, 0, 50, 1, 2, 7]
+        let bytes: [UInt8] = [starts, peers, landmarks, [1, 2, 3, 1]].flatMap { $0 }
+        let record: VoteRecord = try bytes.withUnsafeBytes { try VoteRecord(decoding: $0) }
+        #expect(record.mark(of: ProcessID(2), on: nil) == Self.mark(4))
+        #expect(record.landmarks.all == [Landmark(Self.entry(7), at: Slot(50))])
+        #expect(record.conflict == .votedAfterRollback(ProcessID(3), witness: ProcessID(1)))
+    }
+
     @Test("reports and records are read as they were written, and truncated ones are refused")
     func coding() throws {
         var sent: VoteReport = report(
@@ -211,8 +284,7 @@ import Testing
         }
 
         var record = VoteRecord()
-        record.starts = [Self.mark(run: 1, 2)]
-        record.remember(Self.mark(run: 3, 4), of: ProcessID(2))
+        record.remember(Self.mark(4), of: ProcessID(2))
         (record.landmarks, record.conflict) = (
             sent.landmarks, .differentEntries(Slot(1), ProcessID(1), ProcessID(2))
         )

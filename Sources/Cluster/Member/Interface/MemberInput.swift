@@ -24,6 +24,8 @@ public enum MemberInput: Sendable {
     case beat(StoreReading?)
     /// Who can be reached now, by what is small and by what carries entries.
     case reached([ProcessID])
+    /// A connection to or from this member has been made. The host says so before it brings any message of that connection.
+    case connected(ProcessID)
     /// This member's machine has answered that nobody listens there.
     case absent(ProcessID)
     /// The command versions in the last handshake of each member that this process has reached since its start.

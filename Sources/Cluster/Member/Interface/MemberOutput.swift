@@ -77,7 +77,7 @@ public enum MemberReport: Hashable, Sendable {
     case storesCompared(at: Slot, areEqual: Bool)
     /// The member has stopped serving. This is repeated as long as it runs.
     case logConflict(LogConflict)
-    /// The data directory is a copy, and the member takes no part until these voters have vouched for it.
+    /// The data directory is a copy, and the member takes no part until it has heard from these voters.
     case copyAwaits([ProcessID])
     case storeFull
     case storeHasRoom

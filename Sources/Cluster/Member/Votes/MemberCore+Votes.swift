@@ -17,8 +17,13 @@ extension MemberCore {
         return [alarm] + applier.ledger.alarms.filter { $0 != alarm }
     }
 
-    mutating func exchangesVotes(with process: ProcessID) -> Bool {
-        participation != .withdrawn && voteMemory.admits(process)
+    mutating func mayExchange(_ message: ReplicaMessage, with process: ProcessID) -> Bool {
+        guard participation != .withdrawn else { return false }
+        switch message {
+        // These hold no vote and are sent only once, so a client's request would be lost in the check of a new connection.
+        case .forward, .forwardRefused: return voteMemory.takesPart
+        default: return voteMemory.admits(process)
+        }
     }
 
     mutating func onVoteReport(_ report: VoteReport, from sender: ProcessID, _ outputs: inout [MemberOutput])
@@ -36,7 +41,7 @@ extension MemberCore {
         }
     }
 
-    /// At the start, at every beat, and when a peer can be reached.
+    /// At the start, at every beat, and when a connection is made.
     mutating func reportVotes(_ outputs: inout [MemberOutput]) {
         voteMemory.advance(replica, at: now)
         let receivers: [ProcessID] = voteMemory.receiversDue(replica, at: now)

@@ -2,16 +2,10 @@ import Automata
 import Paxos
 import Replica
 
-/// Follows this member's vote position from the records that it writes, and judges what a peer remembers of it.
+/// Follows this member's vote position from the records that it writes.
 struct OwnVotes: Sendable {
-    enum Verdict: Hashable, Sendable {
-        case intact
-        /// The member has forgotten votes, and has cast none since.
-        case wentBack
-        /// The member has forgotten votes and has voted again, so two quorums may have missed each other.
-        case votedAfterRollback
-    }
-
+    /// The member accounts for every vote of its earlier runs up to here.
+    private(set) var atStart: VotePosition
     private var written: VotePosition
     /// Peers hear only of this position, so no crash takes the member behind what they remember.
     private(set) var durable: VotePosition
@@ -20,7 +14,10 @@ struct OwnVotes: Sendable {
     /// One position at a time waits for its record, so that a write costs no allocation.
     private var waiting: (record: UInt64, position: VotePosition)
 
-    init(recovered: VotePosition) { (written, durable, waiting) = (recovered, recovered, (0, recovered)) }
+    init(_ recovered: ReplicaDurableState) {
+        let position: VotePosition = recovered.votePosition
+        (atStart, written, durable, waiting) = (recovered.accountedPosition, position, position, (0, position))
+    }
 
     mutating func note(_ record: ReplicaRecord) {
         lastRecord += 1
@@ -34,20 +31,9 @@ struct OwnVotes: Sendable {
         waiting = (lastRecord, written)
     }
 
-    /// Compares a mark with the start that followed its run. The present position would not do, because a member that
-    /// went back and voted again soon passes the mark.
-    ///
-    /// - Parameter starts: Oldest first. The last is that of this run.
-    func verdict(on mark: VoteMark, starts: [VoteMark]) -> Verdict {
-        let next: Int? = starts.lastIndex { $0.run == mark.run }.map { $0 + 1 }
-        // A machine can be reverted together with its memory.
-        if next == starts.count { return durable < mark.position ? .wentBack : .intact }
-        // A run that is not listed was either before all that are, or has been forgotten.
-        guard starts[next ?? 0].position < mark.position else { return .intact }
-        let resumed: VotePosition = starts[next ?? starts.count - 1].position
-        // A forgotten run may have voted beyond its mark, because a witness that crashes loses the latest reports. Any vote
-        // since this start or beyond the mark is therefore on another branch.
-        let hasVoted: Bool = next == nil ? min(resumed, mark.position) < written : resumed < written
-        return hasVoted ? .votedAfterRollback : .wentBack
+    /// The bound of a WAL repair can lie beyond every real vote, and would then hide a later revert. After the repair, the
+    /// member's log covers those votes itself.
+    mutating func dropLostVotes(chosenUpTo: Slot) {
+        atStart = min(atStart, VotePosition(promised: written.promised, slot: max(written.slot, chosenUpTo)))
     }
 }

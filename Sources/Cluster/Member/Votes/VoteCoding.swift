@@ -7,9 +7,9 @@ import Replica
 extension VoteReport {
     package func encode(into bytes: inout [UInt8]) {
         bytes.put(disk?.rawValue) { $0.appendNumber($1) }
-        bytes.appendNumber(run)
+        bytes.appendNumber(challenge)
         bytes.put(position) { $0.put($1) }
-        bytes.put(receiverRun) { $0.appendNumber($1) }
+        bytes.put(response) { $0.appendNumber($1) }
         bytes.put(remembered) { $0.put($1) }
         bytes.append(wantsReply ? 1 : 0)
         bytes.put(landmarks)
@@ -20,9 +20,9 @@ extension VoteReport {
     package init(decoding bytes: UnsafeRawBufferPointer) throws {
         var reader = VoteReader(bytes)
         disk = try reader.optional { DiskID(try $0.number()) }
-        run = try reader.number()
+        challenge = try reader.number()
         position = try reader.optional { try $0.votePosition() }
-        receiverRun = try reader.optional { try $0.number() }
+        response = try reader.optional { try $0.number() }
         remembered = try reader.optional { try $0.mark() }
         wantsReply = try reader.isSet()
         landmarks = try reader.landmarks()
@@ -33,8 +33,8 @@ extension VoteReport {
 
 extension VoteRecord {
     package func encode(into bytes: inout [UInt8]) {
-        bytes.appendNumber(UInt64(starts.count))
-        for start: VoteMark in starts { bytes.put(start) }
+        // Release 0.5 lists its own starts here.
+        bytes.appendNumber(0)
         bytes.appendNumber(UInt64(peers.count))
         for peer: Peer in peers {
             bytes.appendNumber(peer.process.rawValue)
@@ -47,9 +47,11 @@ extension VoteRecord {
     /// Throws `WireError`.
     package init(decoding bytes: UnsafeRawBufferPointer) throws {
         var reader = VoteReader(bytes)
-        starts = try reader.list(limit: Self.limit) { try $0.mark() }
+        let starts: [VoteMark] = try reader.list(limit: Self.limit) { try $0.mark() }
         peers = try reader.list(limit: Self.limit) { Peer(process: try $0.member(), mark: try $0.mark()) }
         landmarks = try reader.landmarks()
+        // That release does not mark the gaps in its landmarks.
+        if !starts.isEmpty { landmarks = Landmarks(Array(landmarks.all.suffix(1))) }
         conflict = try reader.optional { try $0.conflict() }
         try reader.end()
     }

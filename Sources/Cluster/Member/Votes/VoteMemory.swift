@@ -2,22 +2,30 @@ import Automata
 import Paxos
 import Replica
 
-/// Notices a member that has forgotten votes, and members whose logs have forked.
+/// Keeps a member that has forgotten votes out of every quorum, and notices members whose logs have forked.
+///
+/// Each member remembers a *mark* for each disk of its peers: the highest position that the disk has reported. A disk can
+/// be reverted, and so can a whole machine with its memory, which the process cannot see. It does lose its connections,
+/// so every new connection begins a *check*:
 ///
 /// ```
-///   started member                  peer
-///        │ report ──────────────────▶│
-///        │◀── report: your mark is m │   m is accounted for: the peer has vouched
-///        │ report: my position ─────▶│   which replaces m, and follows each change
+///   member                                peer
+///     │ new challenge, your mark is m ────▶│   the peer compares m with what it has told this member
+///     │◀──────────────── the challenge back│   it accounts for m, and the member's own marks are in the same report
 /// ```
 ///
 /// Invariants:
-/// 1. A mark holds only durable votes, so a member that keeps its WAL is never accused.
-/// 2. A member exchanges no Paxos message with a peer until that peer has vouched for this run.
-/// 3. A voter exchanges none at all while the voters that have not vouched could form a quorum with it. It cannot tell a
+/// 1. A mark holds only durable votes, and never moves back. A witness that crashes or is reverted has lower marks, which
+///    accuse nobody.
+/// 2. No vote passes between two members from the time that a connection between them is made until the check ends.
+/// 3. A member accounts for a mark only with the position at which it started, or with one that it has told that peer.
+///    It tells a higher one only after it has heard from the peer, so votes after a revert cannot hide the revert.
+/// 4. A member that cannot account for a mark never uses its disk ID again. It continues like one that has lost its disk,
+///    and the others carry on.
+/// 5. A starting voter exchanges no votes at all while the unchecked voters could form a quorum with it. It cannot tell a
 ///    restart from a rollback, so it waits for only an election timeout, unless it knows that its directory is a copy.
-/// 4. A member that went back never uses its disk ID again. It continues like one that has lost its disk.
-/// 5. A conflict spreads to every member and is never cleared. A member that knows one takes no further part.
+/// 6. Only different chosen entries are a conflict. A conflict spreads to every member and is never cleared, and a member
+///    that knows one takes no further part.
 package struct VoteMemory: Sendable {
     enum Finding: Hashable, Sendable {
         case wentBack
@@ -26,11 +34,18 @@ package struct VoteMemory: Sendable {
 
     private struct Contact: Sendable {
         let process: ProcessID
-        var hasVouched: Bool = false
+        /// Changes with every connection.
+        var nonce: UInt64
+        var isChecked: Bool = false
         /// From its latest report.
-        var heard: (disk: DiskID?, run: UInt64)?
+        var heard: (disk: DiskID?, challenge: UInt64)?
+        /// The highest position that this run has released for it.
+        var told = VotePosition()
         var sent: VoteReport?
         var sentAt: Instant = .zero
+
+        /// It depends on the peer's disk, so that a response proves that the peer has seen the mark of the right one.
+        var challenge: UInt64 { nonce ^ (heard?.disk?.rawValue ?? 0) }
     }
 
     /// An unchanged report is sent again after this time, because it may have been lost.
@@ -38,8 +53,6 @@ package struct VoteMemory: Sendable {
 
     /// The host stores it from time to time, and soon after it has got a conflict.
     package private(set) var record: VoteRecord
-    /// The host sets it when a `record` of this run is durable.
-    package var isRunStored: Bool = false
     /// The directory is a copy, and the member does not know yet that it holds everything that the original did.
     package private(set) var isUnconfirmedCopy: Bool
 
@@ -62,15 +75,14 @@ package struct VoteMemory: Sendable {
         recovered: inout ReplicaDurableState
     ) {
         (disk, self.run) = (settings.disk, run)
-        own = OwnVotes(recovered: recovered.votePosition)
+        own = OwnVotes(recovered)
         record = stored ?? VoteRecord()
-        let hasNewDisk: Bool = record.starts.last.map { $0.disk != settings.disk } ?? false
-        record.starts.append(VoteMark(disk: settings.disk, run: run, position: recovered.accountedPosition))
-        record.starts = Array(record.starts.suffix(VoteRecord.limit))
         isUnconfirmedCopy = isCopy && recovered.hasVoters(besides: settings.process)
         if isUnconfirmedCopy { recovered.doubtLastWrites() }
-        // The forgotten runs have used the next start numbers, and a leader would drop what repeats them.
-        if isUnconfirmedCopy || hasNewDisk { recovered.skipIncarnations(upTo: settings.incarnationFloor) }
+        // Forgotten runs may have used the next start numbers, and a leader would drop what repeats them.
+        if isUnconfirmedCopy || recovered.configuration.disk(of: settings.process) != settings.disk {
+            recovered.skipIncarnations(upTo: settings.incarnationFloor)
+        }
     }
 
     // MARK: This member's log
@@ -83,26 +95,37 @@ package struct VoteMemory: Sendable {
 
     // MARK: Who takes part
 
-    /// Whether Paxos messages may pass between this member and the peer.
+    /// Whether this member exchanges Paxos messages with anybody.
+    var takesPart: Bool { !isWaiting && !hasGoneBack && record.conflict == nil }
+
+    /// Whether votes may pass between this member and the peer.
     mutating func admits(_ process: ProcessID) -> Bool {
         let index: Int = contact(process)
-        return contacts[index].hasVouched && !isWaiting && !hasGoneBack && record.conflict == nil
+        return takesPart && contacts[index].isChecked
     }
 
-    /// The other voters that have not vouched, while this member waits for them. Several copies can also be unable
-    /// to elect a leader without them, because each may have lost votes.
+    /// Either side may have been reverted since the last connection.
+    mutating func onConnected(_ process: ProcessID) {
+        let index: Int = contact(process)
+        contacts[index].nonce &+= 1
+        contacts[index].isChecked = false
+    }
+
+    /// The other voters that are unchecked, while this member waits for them. Several copies can also be unable to elect a
+    /// leader without them, because each may have lost votes.
     func awaited(by replica: Replica) -> [ProcessID] {
         guard isWaiting || isUnconfirmedCopy && replica.leader == nil else { return [] }
         let me: ProcessID = replica.settings.process
         return replica.configuration.voters.filter { voter in
-            voter != me && !contacts.contains { $0.process == voter && $0.hasVouched }
+            voter != me && !contacts.contains { $0.process == voter && $0.isChecked }
         }
     }
 
-    /// Ends the wait of invariant 3, and confirms a copy, when that is due.
+    /// Ends the wait of invariant 5, and confirms a copy, when that is due.
     mutating func advance(_ replica: Replica, at now: Instant) {
         let start: Instant = startedAt ?? now
         startedAt = start
+        if !replica.isRepairingLog { own.dropLostVotes(chosenUpTo: replica.chosenUpTo) }
         if isWaiting {
             let silent: [ProcessID] = awaited(by: replica)
             let group: [ProcessID] = (silent + [replica.settings.process]).sorted()
@@ -117,7 +140,7 @@ package struct VoteMemory: Sendable {
         isUnconfirmedCopy = own.durableRecord < needed
     }
 
-    /// The voters may have changed since the directory was copied, so invariant 3 is checked again for each configuration.
+    /// The voters may have changed since the directory was copied, so invariant 5 is checked again for each configuration.
     mutating func onConfigurationChanged(_ replica: Replica, at now: Instant) {
         guard isUnconfirmedCopy, replica.isRepairingLog else { return }
         isWaiting = true
@@ -132,39 +155,36 @@ package struct VoteMemory: Sendable {
     ) -> (finding: Finding?, needsReply: Bool) {
         guard !hasGoneBack else { return (nil, false) }
         let index: Int = contact(sender)
-        contacts[index].heard = (report.disk, report.run)
-        let finding: Finding? = record.conflict == nil ? examine(report, from: sender, replica) : nil
+        let finding: Finding? = record.conflict == nil ? examine(report, from: contacts[index], replica) : nil
         switch finding {
         case .wentBack?: hasGoneBack = true
         case .conflict(let conflict)?: record.conflict = conflict
         case nil: break
         }
         guard !hasGoneBack else { return (finding, false) }
-        if report.receiverRun == run { contacts[index].hasVouched = true }
+        contacts[index].heard = (report.disk, report.challenge)
+        if report.response == contacts[index].challenge { contacts[index].isChecked = true }
+        if contacts[index].isChecked { contacts[index].told = own.durable }
         if let position: VotePosition = report.position {
-            record.remember(VoteMark(disk: report.disk, run: report.run, position: position), of: sender)
+            record.remember(VoteMark(disk: report.disk, run: report.challenge, position: position), of: sender)
         }
-        return (finding, report.wantsReply || !contacts[index].hasVouched)
+        return (finding, report.wantsReply || !contacts[index].isChecked)
     }
 
-    private func examine(_ report: VoteReport, from sender: ProcessID, _ replica: Replica) -> Finding? {
-        if let conflict: LogConflict = report.conflict { return .conflict(conflict) }
+    private func examine(_ report: VoteReport, from sender: Contact, _ replica: Replica) -> Finding? {
+        if let conflict: LogConflict = report.conflict, case .differentEntries = conflict {
+            return .conflict(conflict)
+        }
         let me: ProcessID = replica.settings.process
         for landmark: Landmark in report.landmarks.all {
-            guard let entry: Entry = replica.chosenEntry(at: landmark.slot),
-                Landmark(entry, at: landmark.slot) != landmark
-            else { continue }
-            return .conflict(.differentEntries(landmark.slot, me, sender))
+            let logged: Landmark? = replica.chosenEntry(at: landmark.slot).map { Landmark($0, at: landmark.slot) }
+            guard logged.map({ $0 != landmark }) ?? record.landmarks.contradict(landmark) else { continue }
+            return .conflict(.differentEntries(landmark.slot, me, sender.process))
         }
         // Nobody could restore the vote of the only voter. If it has lost a chosen entry, the landmarks show that.
         guard let mark: VoteMark = report.remembered, mark.disk == disk, replica.configuration.voters != [me]
         else { return nil }
-        switch own.verdict(on: mark, starts: record.starts) {
-        case .intact: return nil
-        case .votedAfterRollback where replica.takesPart:
-            return .conflict(.votedAfterRollback(me, witness: sender))
-        case .wentBack, .votedAfterRollback: return .wentBack
-        }
+        return max(own.atStart, sender.told) < mark.position ? .wentBack : nil
     }
 
     mutating func report(to process: ProcessID, at now: Instant) -> VoteReport {
@@ -174,7 +194,7 @@ package struct VoteMemory: Sendable {
         return report
     }
 
-    /// The peers that have not vouched, or have not heard the latest.
+    /// The peers that are unchecked, or have not heard the latest.
     mutating func receiversDue(_ replica: Replica, at now: Instant) -> [ProcessID] {
         guard !hasGoneBack else { return [] }
         let configuration: Configuration = replica.configuration
@@ -183,7 +203,7 @@ package struct VoteMemory: Sendable {
             _ = contact(member)
         }
         return contacts.filter {
-            !$0.hasVouched
+            !$0.isChecked
                 || configuration.isMember($0.process)
                     && ($0.sentAt + Self.repeatInterval <= now || $0.sent != report(to: $0))
         }.map(\.process)
@@ -191,15 +211,16 @@ package struct VoteMemory: Sendable {
 
     private func report(to contact: Contact) -> VoteReport {
         VoteReport(
-            disk: disk, run: run, position: contact.hasVouched && isRunStored ? own.durable : nil,
-            receiverRun: contact.heard?.run,
+            disk: disk, challenge: contact.challenge, position: contact.isChecked ? contact.told : nil,
+            response: contact.heard?.challenge,
             remembered: contact.heard.flatMap { record.mark(of: contact.process, on: $0.disk) },
-            wantsReply: !contact.hasVouched, landmarks: record.landmarks, conflict: record.conflict)
+            wantsReply: !contact.isChecked || contact.told < own.durable, landmarks: record.landmarks,
+            conflict: record.conflict)
     }
 
     private mutating func contact(_ process: ProcessID) -> Int {
         if let index: Int = contacts.firstIndex(where: { $0.process == process }) { return index }
-        contacts.append(Contact(process: process))
+        contacts.append(Contact(process: process, nonce: run))
         return contacts.count - 1
     }
 }

@@ -6,14 +6,14 @@ import Replica
 public enum LogConflict: Hashable, Sendable {
     /// These two members hold different chosen entries in one slot.
     case differentEntries(Slot, ProcessID, ProcessID)
-    /// This member has voted after it had forgotten votes that the witness remembers.
+    /// This member has voted after it had forgotten votes. Only release 0.5 raises this, and it is not taken from a peer.
     case votedAfterRollback(ProcessID, witness: ProcessID)
 }
 
-/// How far one disk of a member had durably voted in one run of its process.
+/// How far one disk of a member has durably voted.
 struct VoteMark: Hashable, Sendable {
     let disk: DiskID?
-    /// Drawn at random for each start.
+    /// The challenge of the report. A member of release 0.5 sends the ID of its run there, and needs it back.
     let run: UInt64
     let position: VotePosition
 }
@@ -25,11 +25,9 @@ package struct VoteRecord: Hashable, Sendable {
         var mark: VoteMark
     }
 
-    /// How many starts are kept, and how many disks of peers. The oldest is dropped first.
+    /// How many disks of peers are kept. The oldest is dropped first.
     static let limit: Int = 64
 
-    /// This member's own starts, oldest first, each with the position that it accounted for.
-    var starts: [VoteMark] = []
     /// One for each disk of a peer, because a disk that was replaced can come back.
     var peers: [Peer] = []
     var landmarks = Landmarks()
@@ -52,24 +50,22 @@ package struct VoteRecord: Hashable, Sendable {
             if peers.count > Self.limit { peers.removeFirst() }
             return
         }
-        // The network may reorder the reports of one run.
-        let known: VoteMark = peers[index].mark
-        if known.run != mark.run || known.position < mark.position { peers[index].mark = mark }
+        if peers[index].mark.position <= mark.position { peers[index].mark = mark }
     }
 }
 
 /// What one member tells another about the votes of both; see `VoteMemory`.
 public struct VoteReport: Hashable, Sendable {
     var disk: DiskID?
-    var run: UInt64
-    /// The sender's durable position. Nil until the receiver has vouched for this run and the run is stored, so that it
-    /// never replaces a mark that the sender has not checked.
-    var position: VotePosition?
-    /// The receiver's run that the sender heard from last. It shows that `remembered` is not from before that run.
-    var receiverRun: UInt64?
+    var challenge: UInt64
+    /// A durable position of the sender. It is nil during a check, because release 0.5 would let it replace a higher mark.
+    package var position: VotePosition?
+    /// The receiver's latest challenge. It shows that the sender accounts for the mark that came with it, and that
+    /// `remembered` is not older than the challenge.
+    var response: UInt64?
     /// What the sender remembers of the receiver's disk.
     var remembered: VoteMark?
-    /// The receiver has not vouched for the sender yet.
+    /// The sender waits for the end of a check, or has a higher position to tell.
     var wantsReply: Bool
     var landmarks: Landmarks
     var conflict: LogConflict?

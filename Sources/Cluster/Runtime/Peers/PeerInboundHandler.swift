@@ -243,6 +243,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         switch greeting.purpose {
         case .messages, .bulk:
             phase = .messages(from: greeting.sender)
+            network.host.send(.connected(greeting.sender))
             window = ReceiveWindow(
                 limit: PeerInboundHandler.waitingBytesLimit, channel: context.channel,
                 changed: { [self] in watch.isReading = $0 })

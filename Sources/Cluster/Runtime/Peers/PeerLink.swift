@@ -88,7 +88,10 @@ final class PeerLink: @unchecked Sendable {
             return PeerConnection(
                 urls: urls, greeting: greeting, in: network,
                 queueLimitBytes: purpose == .bulk ? 2 * network.frameLimit + (16 << 20) : 4 << 20,
-                changed: changed, foundAbsent: foundAbsent)
+                changed: { isConnected, address, reason in
+                    if isConnected { host.send(.connected(peer)) }
+                    changed(isConnected, address, reason)
+                }, foundAbsent: foundAbsent)
         }
         urgent = connection(
             .messages, foundAbsent: { host.send(.absent(peer)) },

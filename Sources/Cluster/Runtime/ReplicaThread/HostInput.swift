@@ -13,6 +13,8 @@ enum HostInput: Sendable {
     case received(ReceivedBatch)
     /// Another member can be reached now, or one cannot any more.
     case linksChanged
+    /// A connection for messages has been made, to or from this member.
+    case connected(ProcessID)
     /// The machine of a member that was connected says that nobody listens there any more.
     case absent(ProcessID)
     /// The log thread has made all records up to this one durable.

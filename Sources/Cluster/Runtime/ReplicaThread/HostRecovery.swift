@@ -99,10 +99,9 @@ struct HostRecovery {
         settings.catchUpBytes = Int(Double(settings.catchUpBytes) * factor)
         settings.catchUpEntries = options.catchUpEntries
         settings.leaseReadsClockDriftPPM = options.leaseReadsClockDriftPPM
-        // Without its files, the memory leaves the recovered state as it is.
         let voteMemory = VoteMemory(
             stored: takesPart ? VoteFile.read(from: directory) : nil, settings: settings,
-            run: .random(in: .min ... .max), isCopy: takesPart && DirectoryOrigin.state(of: directory) == .copy,
+            run: .random(in: .min ... .max), isCopy: takesPart && DirectoryOrigin.isCopy(directory),
             recovered: &durable)
         let replica = Replica(settings: settings, recovered: durable)
         member = try store.read { reader in

@@ -201,6 +201,7 @@ final class ReplicaThread {
             for message in batch.messages { tell(.received(message, from: batch.sender)) }
             batch.taken()
         case .linksChanged: onLinksChanged()
+        case .connected(let process): tell(.connected(process))
         case .absent(let process): tell(.absent(process))
         case .durable(let record): onDurable(record)
         case .segmentFull: onSegmentFull()

@@ -2,34 +2,24 @@ import CLinux
 import Glibc
 import WriteAheadLog
 
-/// The file `origin`, which holds its own inode generation and so shows whether the data directory has been copied.
+/// The file `origin`, which holds its own birth time and so shows whether the data directory has been copied.
 ///
-/// A copy is a new inode, whatever attributes the tool preserves. The file also gets a new inode whenever `votes` changes,
-/// so an old copy that is written over the existing files does not match either. Renaming, remounting and changing the owner keep the
-/// generation, and so does a snapshot of the block device. ext4, XFS, Btrfs and ZFS report generations. On other file
-/// systems, such as tmpfs and overlayfs, the inode's birth time takes that place. Without either, the file is empty and shows nothing.
+/// This matters when no running peer remembers the votes that a copy lacks. No tool can set a birth time, so a copy has
+/// another one. The file gets a new inode whenever `votes` changes, so an old copy that is written over the existing files
+/// does not match either. Renaming, remounting, overlayfs and a snapshot of the block device all keep the time. On a file
+/// system without birth times, the file is empty and shows nothing.
 enum DirectoryOrigin {
-    enum State {
-        case original
-        case copy
-        /// The file is missing or unreadable.
-        case unknown
-    }
-
     static let fileName: String = "origin"
-    /// `FS_IOC_GETVERSION` on 64-bit Linux.
-    private static let generationRequest: UInt = 0x8008_7601
 
-    static func state(of directory: DataDirectory) -> State {
+    /// False if the file is missing or damaged. Release 0.5 wrote a shorter one, which shows nothing either.
+    static func isCopy(_ directory: DataDirectory) -> Bool {
         let file: Int32 = open(directory.path(of: fileName), O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { return .unknown }
+        guard file >= 0 else { return false }
         defer { close(file) }
-        var stored = [UInt8](repeating: 0, count: 8)
-        // The number is stored twice, so that damage does not pass for a copy.
-        guard read(file, &stored, stored.count) == stored.count, stored[..<4] == stored[4...] else {
-            return .unknown
-        }
-        return stored == contents(for: file) ? .original : .copy
+        var stored = [UInt8](repeating: 0, count: 16)
+        guard read(file, &stored, stored.count) == stored.count, stored[..<8] == stored[8...] else { return false }
+        let own: [UInt8] = contents(for: file)
+        return !own.isEmpty && own != stored
     }
 
     /// Declares the directory to be the original. After a failure, the file stays as it was.
@@ -46,16 +36,10 @@ enum DirectoryOrigin {
         }
     }
 
+    /// The time is stored twice, so that damage does not pass for a copy.
     private static func contents(for file: Int32) -> [UInt8] {
-        var generation = [UInt8](repeating: 0, count: 8)
-        let result: Int32 = generation.withUnsafeMutableBytes {
-            ioctl(file, generationRequest, $0.baseAddress!)
-        }
-        if result != 0 {
-            let birth: UInt64 = linux_birth_nanoseconds(file)
-            guard birth != 0 else { return [] }
-            generation = withUnsafeBytes(of: (birth ^ birth >> 32).littleEndian) { [UInt8]($0) }
-        }
-        return Array(generation[..<4] + generation[..<4])
+        let birth: UInt64 = linux_birth_nanoseconds(file)
+        let bytes: [UInt8] = withUnsafeBytes(of: birth.littleEndian) { [UInt8]($0) }
+        return birth == 0 ? [] : bytes + bytes
     }
 }

@@ -12,10 +12,7 @@ extension ReplicaThread {
 
     private var isDirectoryOriginal: Bool { !member.voteMemory.isUnconfirmedCopy }
 
-    func storeVotes() {
-        voteWriter.offer(voteFile, isOriginal: isDirectoryOriginal, at: now)
-        member.voteMemory.isRunStored = voteWriter.hasStored
-    }
+    func storeVotes() { voteWriter.offer(voteFile, isOriginal: isDirectoryOriginal, at: now) }
 
     func storeVotesAndStop() { voteWriter.stop(with: voteFile, isOriginal: isDirectoryOriginal) }
 
@@ -25,8 +22,8 @@ extension ReplicaThread {
             .error,
             """
             this member has forgotten votes that \(member: witness, as: "witness") remembers: its data directory is \
-            an older copy, or its disk has lost writes. It gives up its vote until it has caught up, like a member \
-            that has lost its disk; see docs/operations/damage.md
+            an older copy, its machine was reverted to a snapshot, or its disk has lost writes. It gives up its \
+            vote until it has caught up, like a member that has lost its disk; see docs/operations/damage.md
             """)
         do {
             try ownFormation.replaceDisk(in: directory)

@@ -32,9 +32,6 @@ final class VoteWriter: Sendable {
 
     init(_ directory: DataDirectory, report: Reporter) { (self.directory, self.report) = (directory, report) }
 
-    /// Whether a record of this run is durable.
-    var hasStored: Bool { state.withLock { $0.stored != nil } }
-
     /// - Parameter isOriginal: The directory is no copy, or the other members have confirmed it.
     func offer(_ file: VoteFile, isOriginal: Bool, at now: Instant) {
         let isDue: Bool = state.withLock { state in
@@ -49,8 +46,8 @@ final class VoteWriter: Sendable {
     }
 
     /// Makes `run` return after this last write.
-    func stop(with file: VoteFile?, isOriginal: Bool) {
-        if let file { mailbox.send(.write(file, isOriginal: isOriginal)) }
+    func stop(with file: VoteFile, isOriginal: Bool) {
+        mailbox.send(.write(file, isOriginal: isOriginal))
         mailbox.send(.stop)
     }
 

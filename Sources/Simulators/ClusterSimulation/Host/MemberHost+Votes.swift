@@ -21,13 +21,14 @@ extension MemberHost {
         else { return }
         nextVoteStoring = now + Self.storingInterval
         files[identity.disk] = VoteFiles.Files(record: memory.record, isCopy: memory.isUnconfirmedCopy)
-        member?.voteMemory.isRunStored = true
     }
 
     mutating func onVoteReport(_ bytes: [UInt8], from sender: ProcessID, _ outputs: inout [Output]) {
-        guard let report = try? bytes.withUnsafeBytes({ try VoteReport(decoding: $0) }) else {
+        guard var report = try? bytes.withUnsafeBytes({ try VoteReport(decoding: $0) }) else {
             preconditionFailure("\(settings.replica.process) cannot read \(bytes) from \(sender)")
         }
+        // The marks would stop some flawed members before a checker sees the flaw.
+        if settings.voteFiles == nil { report.position = nil }
         tell(.received(.votes(report), from: sender), &outputs)
     }
 }

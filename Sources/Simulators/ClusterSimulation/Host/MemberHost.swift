@@ -283,6 +283,7 @@ struct MemberHost: SimulatedProcess {
         case .roster: break
         case .capacity(let bytes): store.leave(bytes)
         case .obstruct(let obstructions): self.obstructions = obstructions
+        case .connected(let peer): tell(.connected(peer), &outputs)
         case .stop: tell(.stop, &outputs)
         }
     }

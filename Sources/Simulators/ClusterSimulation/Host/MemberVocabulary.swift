@@ -150,6 +150,8 @@ enum MemberRequest: TraceValue {
     /// The store takes no more than so many bytes; nil: any number.
     case capacity(Int?)
     case obstruct(Obstructions)
+    /// A connection with this peer has been replaced.
+    case connected(ProcessID)
     /// The member hands over and ends, to be started again.
     case stop
 
@@ -179,6 +181,7 @@ enum MemberRequest: TraceValue {
         case .obstruct(let next):
             "obstruct \(next.refusedForwards) forwards, \(next.lostReadRequests) reads, "
                 + "\(next.lostLeaseQuestions) lease questions"
+        case .connected(let peer): "connected with \(peer)"
         case .stop: "stop"
         }
     }

@@ -94,7 +94,7 @@ package struct MemberFault: Hashable, @unchecked Sendable {
         MemberFault(name: "trial-starts", remove: { $0.makesTrialStarts = false }),
         MemberFault(
             name: "rollbacks", remove: { $0.rollbacks = nil },
-            strike: Strike(gap: { $0.rollbacks?.gap }, hit: { $0.rollBack() })),
+            strike: Strike(gap: { $0.rollbacks?.gap }, hit: { run throws(Violation) in try run.rollBack() })),
     ]
 }
 

@@ -26,7 +26,8 @@ struct Rollbacks {
 // Members that come back on an old copy of their disk, in the cases in which the cluster guarantees to notice in time.
 extension MemberRun {
     /// Takes a copy, or rolls its member back to it. Returns the time until the next step, or nil to leave that to chance.
-    mutating func rollBack() -> TimeSpan? {
+    mutating func rollBack() throws(Violation) -> TimeSpan? {
+        try reconnect()
         guard let copy: Rollbacks.Copy = rollbacks.coming.take() else { return takeCopy() }
         let (process, configuration) = (copy.process, judge.membership.configuration)
         guard roster.canSpare(process, of: configuration), disks.disk(of: process) == copy.name else {
@@ -55,6 +56,14 @@ extension MemberRun {
         rollbacks.unnoticed.append(process)
         statistics.note(isSnapshot ? .rolledBackToSnapshot : .rolledBackToCopy)
         return nil
+    }
+
+    /// A new connection between two members begins a check, which must accuse nobody that has kept its votes.
+    private mutating func reconnect() throws(Violation) {
+        let pair: [ProcessID] = Array(random.shuffled(up).prefix(2))
+        guard pair.count == 2 else { return }
+        try submit(.connected(pair[1]), to: pair[0])
+        try submit(.connected(pair[0]), to: pair[1])
     }
 
     private mutating func takeCopy() -> TimeSpan? {
