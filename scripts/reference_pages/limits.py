@@ -305,7 +305,7 @@ def consul_requests(flags: Flags) -> list[Limit]:
         ),
         Limit(
             "Request body that is buffered before the ACL token is checked",
-            size(constant(CONSUL + "Handler/RequestBody.swift", "maxUnauthorizedBytes")),
+            size(constant(CONSUL + "Connections/RequestBody.swift", "maxUnauthorizedBytes")),
         ),
         Limit(
             "Snapshot to save or restore, uncompressed",
