@@ -24,7 +24,7 @@ SERVES = "serves"
 
 OWNER = "give it to the user that this program runs as"
 PLACE = "something else stands where a directory belongs|a directory stands where a file belongs"
-DOCUMENTED = '[Ss]ee "A lost disk" in docs/operations'
+DOCUMENTED = '[Ss]ee "[^"]* disk" in docs/operations'
 
 # By path and damage, the first that fits: what is found in the last line, or that it serves. A path is the one under the
 # data directory, "." the data directory itself.

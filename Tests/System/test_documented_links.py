@@ -7,7 +7,6 @@ from pathlib import Path
 from harness import places
 
 ROOT = Path(places.ROOT)
-# The files of earlier releases stay as they were.
 ARCHITECTURE_LINES_LIMIT = 150
 
 
@@ -50,8 +49,8 @@ def test_the_pages_and_headings_that_sources_name_exist():
         for page in re.findall(r"\bdocs/[\w/-]+\.md", text):
             if page != packaged and not (ROOT / page).exists():
                 broken.append(f"{file.relative_to(ROOT)}: {page}")
-        for heading in re.findall(r'"([A-Z][\w ]+)\\?" in docs/operations', text):
-            if f"\n## {heading}\n" not in prose(ROOT / "docs/operations/README.md"):
+        for heading, page in re.findall(r'"([A-Z][\w ]+)\\?" in (docs/[\w/-]+\.md)', text):
+            if f"\n## {heading}\n" not in prose(ROOT / page):
                 broken.append(f"{file.relative_to(ROOT)}: {heading}")
     assert not broken, "\n".join(broken)
 

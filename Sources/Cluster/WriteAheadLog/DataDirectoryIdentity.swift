@@ -88,8 +88,8 @@ extension DataDirectory.Identity {
             .damaged,
             """
             \(path) is damaged. This file identifies the member that owns the data directory. Restore it \
-            unchanged, or move the data directory and WAL aside and start the member empty. See "A \
-            lost disk" in docs/operations/README.md
+            unchanged, or move the data directory and WAL aside and start the member empty. See \
+            "Recover a member that lost its disk" in docs/operations/membership.md
             """)
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map {
             $0.split(separator: " ")

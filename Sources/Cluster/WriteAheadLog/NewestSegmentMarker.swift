@@ -27,7 +27,7 @@ struct NewestSegmentMarker {
             .missingSegment,
             """
             the WAL is damaged: its newest segment, \(LogFileName.segment(number)), is missing from \(directory). \
-            Put the file back, or see "A lost disk" in docs/operations/README.md
+            Put the file back, or see "Recover a member that lost its disk" in docs/operations/membership.md
             """)
     }
 

@@ -93,8 +93,8 @@ extension WriteAheadLog {
                     .missingSegment,
                     """
                     the WAL is damaged: segment \(LogFileName.segment(last.number + 1)) is missing from \
-                    \(directory), but later segments exist. Put the file back, or see "A lost disk" \
-                    in docs/operations/README.md
+                    \(directory), but later segments exist. Put the file back, or see \
+                    "Recover a member that lost its disk" in docs/operations/membership.md
                     """)
             }
             let block = try SegmentContents(of: LogFile(path, in: options.files), count: SegmentHeader.bytes)

@@ -28,9 +28,9 @@ public struct WriteAheadLogError: Error, Hashable, Sendable, CustomStringConvert
             .damaged,
             """
             the WAL is damaged in \(file) at byte \(offset): \(what). The member cannot start because it may \
-            have lost votes. Move its data directory and WAL aside and start it empty (see "A lost disk" in \
-            docs/operations/README.md), or, if it is the only member, restore a backup (see \
-            docs/operations/disaster.md)
+            have lost votes. Move its data directory and WAL aside and start it empty (see \
+            "Recover a member that lost its disk" in docs/operations/membership.md), or, if it is the only \
+            member, restore a backup (see docs/operations/disaster.md)
             """)
     }
 }
