@@ -85,14 +85,14 @@ def test_an_agent_corrects_the_catalog_after_a_restore_and_after_foreign_changes
     assert agent.api.get("agent/service/tagged")["Tags"] == ["b"]
 
 
-def test_an_ignored_script_field_is_logged(site):
+def test_the_field_script_is_refused_beside_another_kind_of_check(site):
     server, client = site.server().start().ready(), site.client().start().registered()
+    check = {"Name": "disk", "TTL": "1h", "Script": "true"}
     for agent in (server, client):
-        register(agent, "plain", Check={"TTL": "1h", "Script": ""})
-        register(agent, "web", Checks=[{"TTL": "1h", "Script": "true"}])
-        agent.api.put("agent/check/register", {"Name": "disk", "TTL": "1h", "Script": "true"})
-        assert '"web"' in agent.log.wait("ignoring Script")
-        agent.log.wait('ignoring Script in the registration of "disk"')
+        register(agent, "plain", Check={**check, "Script": ""})
+        for kind, body in [("service", {"Name": "web", "Checks": [check]}), ("check", check)]:
+            status, text, _ = agent.api.ask("PUT", f"agent/{kind}/register", body)
+            assert status == 400 and "Script is not supported; use Args" in text
 
 
 def test_heartbeats_and_renewed_ttls_write_nothing_and_a_dead_agent_fails(site):

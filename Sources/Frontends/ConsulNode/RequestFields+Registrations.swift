@@ -73,16 +73,11 @@ extension RequestFields {
         return check
     }
 
-    /// Whether this check, or a check of this service or of its sidecar, has the field that `Args` has replaced.
-    package var hasLegacyScript: Bool {
-        value["Script"]?.isZeroValue == false
-            || ["Check", "Checks", "Connect", "SidecarService"].flatMap(all).contains {
-                RequestFields($0).hasLegacyScript
-            }
-    }
-
     /// - Parameter isAlone: not a part of a service, which may give it its name.
     fileprivate func agentCheck(isAlone: Bool = false) throws(ConsulFault) -> CatalogCheck {
+        guard value["Script"]?.isZeroValue != false else {
+            throw ConsulFault(.badRequest, "Invalid check: Script is not supported; use Args")
+        }
         var check = try self.check()
         if let id = try text("ID"), !id.isEmpty { check.id = id }
         if try text("CheckID") ?? "" == "", try text("ID") ?? "" == "" {
@@ -114,9 +109,6 @@ extension RequestFields {
             return check
         }
         guard let kind = kinds.first else {
-            guard ttl > 0 || value["Script"]?.isZeroValue != false else {
-                throw ConsulFault(.badRequest, "Invalid check: Script is not supported; use Args")
-            }
             guard ttl > 0 else {
                 throw ConsulFault(.badRequest, "Invalid check: TTL must be > 0 for TTL checks")
             }

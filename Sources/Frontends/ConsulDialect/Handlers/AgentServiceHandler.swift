@@ -18,10 +18,7 @@ struct AgentServiceHandler: CallScoped {
             let records: any NodeRecords =
                 localAgent.map { LocalNodeRecords(state: $0.store.local, budget: seen.budget) }
                 ?? CatalogNodeRecords(reader: seen.all, node: agentRequest.node)
-            let outcome: AgentRequest.Outcome = try agentRequest.evaluate(
-                on: records, with: seen.rights, within: seen.budget)
-            agentRequest.warning.map(localAgent?.settings.warn ?? settings.log)
-            return outcome
+            return try agentRequest.evaluate(on: records, with: seen.rights, within: seen.budget)
         }
         if case .service = route { return try awaitService(evaluate) }
         guard route.isQuestion else {

@@ -18,18 +18,6 @@ struct AgentRequest: Sendable {
     var usesACLs: Bool = false
     var allowsScripts: Bool = false
 
-    /// What to log about a registration that has been accepted. Consul accepts and ignores `Script`, so clients send it.
-    var warning: String? {
-        switch route {
-        case .registerService, .registerCheck:
-            guard let fields = try? RequestFields(body: body), fields.hasLegacyScript else { return nil }
-            let name = String(((try? fields.text("Name")) ?? "").prefix(128))
-            return
-                "ignoring Script in the registration of \(name.debugDescription); to run a command, use Args"
-        default: return nil
-        }
-    }
-
     func evaluate(on records: some NodeRecords, with rights: AccessRights, within budget: RequestBudget)
         throws
         -> Outcome

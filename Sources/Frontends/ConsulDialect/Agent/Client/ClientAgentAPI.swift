@@ -179,7 +179,6 @@ package final class ClientAgentAPI: Sendable {
                 let records = LocalNodeRecords(state: agent.store.local, budget: budget)
                 let outcome: AgentRequest.Outcome = try request.evaluate(
                     on: records, with: rights, within: budget)
-                request.warning.map(agent.settings.warn)
                 guard case .answer(var answer) = outcome, case .json(let value) = answer.body else {
                     return outcome
                 }
