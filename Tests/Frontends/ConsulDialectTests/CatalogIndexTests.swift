@@ -14,13 +14,6 @@ import Testing
         _ = try world.ask("GET", "/v1/status/leader")
     }
 
-    private func apply(_ command: CatalogCommand) {
-        let port = world.service.openPort { _ in }
-        port.submit(.command(command.command), token: 0)
-        port.flush()
-        port.close()
-    }
-
     private func register(
         _ node: String, at address: String = "10.0.0.1", service id: String = "web",
         serviceAddress: String = "", status: String = "passing"
@@ -31,7 +24,7 @@ import Testing
         var check = CatalogCheck(id: "check-\(id)")
         (check.serviceID, check.status) = (id, status)
         (registration.service, registration.checks) = (service, [check])
-        apply(.register(registration))
+        world.apply(.register(registration))
     }
 
     private func seen(_ view: any OrderedReader, within budget: RequestBudget = .unlimited) throws
@@ -97,16 +90,16 @@ import Testing
                 register(
                     node, at: pick("10.0.0.1", "10.0.0.2", "host.example"), service: service,
                     serviceAddress: pick("", "10.0.0.2", "10.0.0.3"), status: pick("passing", "critical"))
-            case 1: apply(.deregister(node: node, service: pick(service, nil), check: nil))
+            case 1: world.apply(.deregister(node: node, service: pick(service, nil), check: nil))
             case 2:
-                apply(.deregister(node: node, service: nil, check: pick("check-\(service)", "serfHealth")))
-            case 3: apply(.updateCheck(node: node, check: "check-\(service)", status: "other", output: ""))
+                world.apply(.deregister(node: node, service: nil, check: pick("check-\(service)", "serfHealth")))
+            case 3: world.apply(.updateCheck(node: node, check: "check-\(service)", status: "other", output: ""))
             case 4:
                 var registration = CatalogRegistration(CatalogNode(name: node, address: "10.0.0.3"))
                 var check = CatalogCheck(id: "serfHealth")
                 check.span = pick(0, 10_000, 10_000)
                 registration.checks = [check]
-                apply(.register(registration))
+                world.apply(.register(registration))
             case 5: sessions.append(try world.session())
             default: _ = try sessions.popLast().map { try world.ask("PUT", "/v1/session/destroy/\($0)") }
             }
@@ -126,7 +119,7 @@ import Testing
         let old = try world.service.openView()
         defer { old.close() }
         try expectSameAsScan(in: old)
-        apply(.deregister(node: "a", service: nil, check: nil))
+        world.apply(.deregister(node: "a", service: nil, check: nil))
         for number in 0...2 * IndexContents.recentUpdateLimit {
             register("b", status: number % 2 == 0 ? "passing" : "critical")
             try world.service.read { _ = try index.update(from: $0, within: .unlimited) }
@@ -141,7 +134,7 @@ import Testing
         register("a", status: "critical")
         let changed = world.service.status.revision
         let key = [UInt8](repeating: 0x6B, count: 1 << 20)
-        for number in UInt64(1)...18 { apply(.key(.put(key, value: [], flags: number, .none), fence: nil)) }
+        for number in UInt64(1)...18 { world.apply(.key(.put(key, value: [], flags: number, .none), fence: nil)) }
         try #require(try world.service.read { try CatalogSpace.compactRevision(in: $0) } > changed)
         try world.service.read { try expectSameAsScan(in: $0) }
         #expect(index.buildCount == 2)

@@ -13,13 +13,6 @@ import Testing
         _ = try world.ask("GET", "/v1/status/leader")
     }
 
-    private func apply(_ command: CatalogCommand) {
-        let port = world.service.openPort { _ in }
-        port.submit(.command(command.command), token: 0)
-        port.flush()
-        port.close()
-    }
-
     private func register(
         _ node: String, id: String = "web", name: String = "web", tags: [String] = [],
         status: String = "passing", output: String? = nil
@@ -32,7 +25,7 @@ import Testing
         check.output = output ?? "HTTP GET http://\(node).example:8080/health: 200 OK Output: {\"up\":true}"
         (check.notes, check.type) = ("owned by \(name)", status == "warning" ? "ttl" : "http")
         (registration.service, registration.checks) = (service, [check])
-        apply(.register(registration))
+        world.apply(.register(registration))
     }
 
     /// The checks that the filter selects, and the number of checks that were read to find them.
@@ -102,11 +95,11 @@ import Testing
                 register(
                     node, id: id, name: pick("web", "Db1", "café"), tags: [word()],
                     status: pick("passing", "warning", "critical"), output: word() + pick("", " ") + word())
-            case 1: apply(.deregister(node: node, service: pick(id, nil), check: nil))
+            case 1: world.apply(.deregister(node: node, service: pick(id, nil), check: nil))
             default:
                 var registration = CatalogRegistration(CatalogNode(name: node, address: "10.0.0.1"))
                 registration.service = CatalogService(id: id, name: pick("refused", "disk"))
-                apply(.register(registration))
+                world.apply(.register(registration))
             }
             views.append(try world.service.openView())
             for _ in 0..<6 {
@@ -182,7 +175,7 @@ import Testing
     func renamedNode(query: String) throws {
         register("web1")
         let first = try world.ask("GET", "/v1/health/state/any" + query)
-        apply(.register(CatalogRegistration(CatalogNode(name: "WEB1", address: "10.0.0.1"))))
+        world.apply(.register(CatalogRegistration(CatalogNode(name: "WEB1", address: "10.0.0.1"))))
         let second = try world.ask("GET", "/v1/health/state/any" + query)
         #expect(second.body != first.body)
         #expect(second.index > first.index)

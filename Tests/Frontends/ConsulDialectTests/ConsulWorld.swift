@@ -96,6 +96,14 @@ final class ConsulWorld {
         return answer
     }
 
+    /// Writes past the HTTP API.
+    func apply(_ command: CatalogCommand) {
+        let port = service.openPort { _ in }
+        port.submit(.command(command.command), token: 0)
+        port.flush()
+        port.close()
+    }
+
     struct NoAnswer: Error { let request: String }
 
     func session(_ body: String = #"{"LockDelay":"0s"}"#) throws -> String {

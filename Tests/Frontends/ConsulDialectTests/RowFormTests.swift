@@ -35,10 +35,7 @@ import Testing
         var nodeCheck = CatalogCheck(id: "zone")
         nodeCheck.status = "warning"
         (registration.service, registration.checks) = (service, [check, nodeCheck])
-        let port = world.service.openPort { _ in }
-        port.submit(.command(CatalogCommand.register(registration).command), token: 0)
-        port.flush()
-        port.close()
+        world.apply(.register(registration))
     }
 
     private func expect(_ path: String, _ form: (SeenCatalog) throws -> JSONValue) throws {
