@@ -2,7 +2,7 @@ import Automata
 
 /// Collects the parts of a state, and decides when to repeat the request for the next part.
 ///
-/// A member of release 0.3 responds to every request with 1 MiB, so requests are repeated sparingly.
+/// A repeated request can make the sender retransmit up to 1 MiB, so the more is missing, the longer the receiver waits.
 struct StateReceiver: Hashable, Sendable {
     /// Memory for the whole state is reserved once this fraction of it has arrived. A growing array would
     /// copy most of the state in one step, and the announced size alone is not to be trusted.

@@ -129,7 +129,7 @@ import Testing
             var frame = ByteBuffer(framing: hasty)
             frame.moveReaderIndex(forwardBy: 4)
             host.learn([
-                try frame.read(), HostEntry(ProcessID(2), at: "127.0.0.1:2", name: "earlier release"),
+                try frame.read(), HostEntry(ProcessID(2), at: "127.0.0.1:2", name: "default"),
             ])
             return [host.me, ProcessID(1), ProcessID(2)].map { host.observe([host.me, $0]).heartbeat }
         }.get()

@@ -22,7 +22,7 @@ struct HostEntry: Hashable, Sendable, WireForm {
         var role = ""
         var tags: [String: String] = [:]
         var precedence: UInt64 = 0
-        /// The interval at which the process needs heartbeats. It comes last, where release 0.3 ignores it.
+        /// The interval at which the process needs heartbeats.
         var heartbeat = MonitoredGroupMember.Monitoring().heartbeat
     }
 
@@ -84,6 +84,7 @@ struct HostEntry: Hashable, Sendable, WireForm {
             let (role, tags) = (try rest.text64(), try rest.list { (try $0.text64(), try $0.text64()) })
             var about = About(
                 role: role, tags: Dictionary(tags) { first, _ in first }, precedence: try rest.word())
+            // The entries in a participant's state file of release 0.3 end here.
             if let interval = try? rest.word() { about.heartbeat = TimeSpan(nanoseconds: interval) }
             return about
         }
@@ -114,18 +115,6 @@ struct HostHello: Hashable, Sendable, WireForm {
     var receiver: ProcessID?
     var lane: HostLane
 
-    init(
-        cluster: String, protocolVersion: UInt64, terms: String, sender: HostEntry, receiver: ProcessID?,
-        lane: HostLane
-    ) {
-        self.cluster = cluster
-        self.protocolVersion = protocolVersion
-        self.terms = terms
-        self.sender = sender
-        self.receiver = receiver
-        self.lane = lane
-    }
-
     func append(to form: inout ByteForm) {
         form.append(Self.magic)
         form.append(text: cluster)
@@ -135,7 +124,9 @@ struct HostHello: Hashable, Sendable, WireForm {
         form.append(lane.rawValue)
         form.append(text: terms)
     }
+}
 
+extension HostHello {
     init(from reader: inout ByteFormReader) throws {
         guard try reader.word() == Self.magic else { throw ByteFormError.malformed }
         cluster = try reader.text64()

@@ -23,7 +23,7 @@ package struct Stall: Hashable, Sendable {
 }
 
 // Each member checks its own progress, because the others cannot tell a slow reader or a slow link from a dead
-// one. This needs no message of its own, so it also works among members of release 0.3.
+// one. This needs no message of its own.
 //
 //   stalled for `progressTimeout` by                  the member
 //   data that only a minority has                     suspects that minority

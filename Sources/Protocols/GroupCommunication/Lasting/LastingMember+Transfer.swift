@@ -3,7 +3,7 @@ import Automata
 // Protects state transfers: members tolerate more silence during one, and do not leave before it has ended.
 //
 // A member responds to `asks` only once it has the state. From that, every member knows whether a transfer is in
-// progress, also between members of release 0.3.
+// progress.
 extension LastingMember {
     struct TransferStatus: Hashable, Sendable {
         /// Ticks for which the tolerance outlasts the transfer, while applications load and release the state.

@@ -12,7 +12,7 @@ package enum LastingMessage: Hashable, Sendable {
     case letter(UInt64, Letter)
     /// All letters up to this one.
     case arrived(UInt64)
-    /// Only in groups with state directories, which members of earlier releases cannot join.
+    /// Only in groups with state directories.
     case log(view: UInt64, ChannelFrame<LogMessage>)
 }
 
