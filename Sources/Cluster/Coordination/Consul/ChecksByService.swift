@@ -1,3 +1,5 @@
+import Automata
+
 /// The checks of one node, sorted so that removing all of its services does not search them once per service.
 struct ChecksByService {
     private let checks: [CatalogCheck]
@@ -15,11 +17,7 @@ struct ChecksByService {
     func candidates(for serviceID: String) -> [CatalogCheck] {
         guard CatalogNames.hasOneKey(serviceID) else { return checks }
         let key: [UInt8] = CatalogNames.key(serviceID)
-        var (low, high): (Int, Int) = (0, order.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if compareBytes(order[middle].key, key) < 0 { low = middle + 1 } else { high = middle }
-        }
+        let low: Int = order.indices.partitionPoint { compareBytes(order[$0].key, key) < 0 }
         return order[low...].prefix { $0.key == key }.map { checks[$0.position] }
     }
 }

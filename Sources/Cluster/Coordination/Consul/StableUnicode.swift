@@ -1,3 +1,5 @@
+import Automata
+
 /// Text operations for the state machine that give the same results with every version of Swift.
 ///
 /// `String.lowercased()` and `String.==` use the Unicode tables of the runtime, which grow with each version.
@@ -23,11 +25,7 @@ enum StableUnicode {
     }
 
     private static func lowercased(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
-        var (low, high) = (0, lowercaseRuns.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if lowercaseRuns[middle].last < scalar.value { low = middle + 1 } else { high = middle }
-        }
+        let low: Int = lowercaseRuns.indices.partitionPoint { lowercaseRuns[$0].last < scalar.value }
         guard low < lowercaseRuns.count else { return scalar }
         let run = lowercaseRuns[low]
         guard run.first <= scalar.value, (scalar.value - run.first).isMultiple(of: run.stride) else {

@@ -1,3 +1,5 @@
+import Automata
+
 // What can be said against a request without looking into the store, for a dialect to say before it proposes
 // anything. The order in which things are found is etcd's.
 
@@ -124,13 +126,7 @@ struct WriteFootprint {
     }
 
     private func place(of key: [UInt8]) -> Int {
-        var low = 0
-        var high = puts.count
-        while low < high {
-            let middle = (low + high) / 2
-            if compareBytes(puts[middle], key) < 0 { low = middle + 1 } else { high = middle }
-        }
-        return low
+        puts.indices.partitionPoint { compareBytes(puts[$0], key) < 0 }
     }
 
     private func deletes(_ key: [UInt8]) -> Bool {

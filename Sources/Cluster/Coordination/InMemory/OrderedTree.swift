@@ -1,3 +1,5 @@
+import Automata
+
 /// An ordered map of byte strings as a copy-on-write B+ tree: copying the value keeps the old state for as
 /// long as the copy lives, and a write copies only the path that it changes.
 ///
@@ -64,13 +66,7 @@ final class OrderedTreeNode: @unchecked Sendable {
 
     /// The position of the first key that is not before `key`.
     func lowerBound(_ key: UnsafeRawBufferPointer) -> Int {
-        var low = 0
-        var high = keys.count
-        while low < high {
-            let middle = (low + high) / 2
-            if compareBytes(bytes(ofKey: middle), key) < 0 { low = middle + 1 } else { high = middle }
-        }
-        return low
+        keys.indices.partitionPoint { compareBytes(bytes(ofKey: $0), key) < 0 }
     }
 
     /// The child in whose reach `key` is.

@@ -1,3 +1,5 @@
+import Automata
+
 /// A map sorted by key, as an array of short sorted arrays: what changes it moves only a few hundred entries,
 /// however many there are.
 package struct SortedChunks<Key: Comparable & Sendable, Value: Sendable>: Sendable {
@@ -33,11 +35,9 @@ package struct SortedChunks<Key: Comparable & Sendable, Value: Sendable>: Sendab
 
     /// From the first key on of which `isReached` holds, as it must of all later ones, until `body` returns false.
     package func visit(from isReached: (Key) -> Bool, _ body: (Key, Value) -> Bool) {
-        let start = Self.firstPlace(below: chunks.count) {
-            isReached(chunks[$0].keys[chunks[$0].keys.count - 1])
-        }
+        let start = chunks.indices.partitionPoint { !isReached(chunks[$0].keys[chunks[$0].keys.count - 1]) }
         for chunk in chunks[start...] {
-            let first = Self.firstPlace(below: chunk.keys.count) { isReached(chunk.keys[$0]) }
+            let first = chunk.keys.indices.partitionPoint { !isReached(chunk.keys[$0]) }
             for place in first..<chunk.keys.count where !body(chunk.keys[place], chunk.values[place]) {
                 return
             }
@@ -93,20 +93,11 @@ package struct SortedChunks<Key: Comparable & Sendable, Value: Sendable>: Sendab
 
     /// The last chunk that does not begin after `key`, or the first.
     private func chunk(for key: Key) -> Int {
-        max(Self.firstPlace(below: chunks.count) { key < chunks[$0].keys[0] } - 1, 0)
+        max(chunks.indices.partitionPoint { chunks[$0].keys[0] <= key } - 1, 0)
     }
 
     private static func lowerBound(_ keys: [Key], _ key: Key) -> Int {
-        firstPlace(below: keys.count) { !(keys[$0] < key) }
-    }
-
-    private static func firstPlace(below count: Int, where holds: (Int) -> Bool) -> Int {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if holds(middle) { high = middle } else { low = middle + 1 }
-        }
-        return low
+        keys.indices.partitionPoint { keys[$0] < key }
     }
 }
 

@@ -1,3 +1,5 @@
+import Automata
+
 /// Which watchers a key of a family concerns.
 ///
 /// A treap over the distinct ranges, by family, first key and then end, each node of which knows the furthest end
@@ -20,13 +22,7 @@ public struct WatcherIndex: Sendable {
         var furthestEnd: IntervalEnd
 
         func place(of watcher: Handle) -> Int {
-            var low = 0
-            var high = watchers.count
-            while low < high {
-                let middle = (low + high) / 2
-                if watchers[middle] < watcher { low = middle + 1 } else { high = middle }
-            }
-            return low
+            watchers.indices.partitionPoint { watchers[$0] < watcher }
         }
     }
 

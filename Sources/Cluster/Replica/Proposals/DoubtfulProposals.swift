@@ -1,3 +1,5 @@
+import Automata
+
 /// What was forwarded to a leader that is none any more, as long as it may still say that it never proposed it.
 struct DoubtfulProposals: Hashable, Sendable {
     /// In the order of their numbers.
@@ -27,11 +29,7 @@ struct DoubtfulProposals: Hashable, Sendable {
     private static func remove(
         _ number: UInt64, _ sequence: UInt64, from list: inout [OutstandingProposals.Proposed]
     ) -> Bool {
-        var (low, high) = (0, list.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if list[middle].number < number { low = middle + 1 } else { high = middle }
-        }
+        let low: Int = list.indices.partitionPoint { list[$0].number < number }
         guard low < list.count, list[low].number == number, list[low].sequence == sequence else {
             return false
         }

@@ -1,3 +1,4 @@
+import Automata
 import Coordination
 
 /// The data of a `CatalogIndex`: for each search term, the nodes, services and checks that match it.
@@ -219,11 +220,6 @@ struct IndexContents: Sendable {
     }
 
     private static func lowerBound(of key: [UInt8], in list: [Posting]) -> Int {
-        var (low, high): (Int, Int) = (0, list.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if ServiceDirectory.precedes(list[middle].key, key) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        list.indices.partitionPoint { ServiceDirectory.precedes(list[$0].key, key) }
     }
 }

@@ -1,3 +1,4 @@
+import Automata
 import Coordination
 
 /// The part of a `CatalogIndex` that knows the instances and the tags of each service.
@@ -84,12 +85,7 @@ struct ServiceDirectory: Sendable {
     }
 
     private static func lowerBound(of place: [UInt8], in list: [[UInt8]]) -> Int {
-        var (low, high): (Int, Int) = (0, list.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            if precedes(list[middle], place) { low = middle + 1 } else { high = middle }
-        }
-        return low
+        list.indices.partitionPoint { precedes(list[$0], place) }
     }
 
     static func precedes(_ left: [UInt8], _ right: [UInt8]) -> Bool {

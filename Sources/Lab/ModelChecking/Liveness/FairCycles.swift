@@ -1,3 +1,5 @@
+import Automata
+
 /// Finds sets of states in which a run can stay for ever without breaking fairness.
 ///
 /// Weak fairness of a group asks of a strongly connected set that one of its steps is inside or that the
@@ -161,12 +163,7 @@ extension StateGraph {
 extension [Int32] {
     /// The place of a state in a sorted list, or where it would have to be.
     func place(of state: Int32) -> Int {
-        var (low, high) = (0, count)
-        while low < high {
-            let middle = (low + high) / 2
-            if self[middle] < state { low = middle + 1 } else { high = middle }
-        }
-        return low
+        indices.partitionPoint { self[$0] < state }
     }
 
     func holds(_ state: Int32) -> Bool {

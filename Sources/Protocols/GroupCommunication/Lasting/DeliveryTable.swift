@@ -45,12 +45,7 @@ struct DeliveryTable: Hashable, Sendable {
     }
 
     private func place(of life: LifeID) -> Int {
-        var (low, high) = (0, entries.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if entries[middle].life < life { low = middle + 1 } else { high = middle }
-        }
-        return low
+        entries.indices.partitionPoint { entries[$0].life < life }
     }
 }
 

@@ -1,3 +1,5 @@
+import Automata
+
 /// What a user may do with keys, by all roles together.
 public struct KeyGrants: Hashable, Sendable {
     private var isRoot: Bool
@@ -57,15 +59,7 @@ private struct KeyStretches: Hashable, Sendable {
     /// Whether every key of the range is in one of them.
     func cover(_ range: KeyRange) -> Bool {
         let wanted = Stretch(range)
-        var (low, high) = (0, stretches.count)
-        while low < high {
-            let middle = (low + high) / 2
-            if compareBytes(stretches[middle].start, wanted.start) <= 0 {
-                low = middle + 1
-            } else {
-                high = middle
-            }
-        }
+        let low: Int = stretches.indices.partitionPoint { compareBytes(stretches[$0].start, wanted.start) <= 0 }
         guard low > 0 else { return false }
         return stretches[low - 1].reaches(wanted.start + [0]) && stretches[low - 1].reaches(wanted.end)
     }
