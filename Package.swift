@@ -102,7 +102,7 @@ let modules: [Module] = [
         "ZooKeeperDialect", in: .frontends, layer: 6,
         uses: """
             Automata Coordination Endpoints Listening HTTP TextForms CCrypto CZlib NIOCore NIOPosix NIOHTTP1
-            CKerberos TLS NIOTLS
+            CKerberos TLS NIOTLS FileAccess
             """),
     Module("ConsulWire", in: .frontends, layer: 4, uses: "Coordination TextForms NIOHTTP1"),
     Module(

@@ -110,6 +110,20 @@ package enum LocalFile {
         guard fsync(descriptor) == 0 else { throw FileFailure("fsync", path) }
     }
 
+    /// The names in a directory, without `.` and `..`, in no particular order.
+    package static func names(in directory: String) throws(FileFailure) -> [String] {
+        guard let stream: OpaquePointer = opendir(directory) else { throw FileFailure("open", directory) }
+        defer { closedir(stream) }
+        var names: [String] = []
+        while let entry: UnsafeMutablePointer<dirent> = readdir(stream) {
+            let name: String = withUnsafePointer(to: &entry.pointee.d_name) {
+                String(cString: UnsafeRawPointer($0).assumingMemoryBound(to: CChar.self))
+            }
+            if name != ".", name != ".." { names.append(name) }
+        }
+        return names
+    }
+
     /// The directory that contains the path's last component.
     package static func parent(of path: String) -> String {
         guard let slash: String.Index = path.utf8.lastIndex(of: UInt8(ascii: "/")) else { return "." }

@@ -1,3 +1,4 @@
+import FileAccess
 import Glibc
 
 /// A directory of CA certificates, as Consul's `ca_path` names one.
@@ -5,19 +6,10 @@ enum CADirectory {
     /// The regular files in it, sorted, or nil if the path is not a readable directory. It follows symlinks, and
     /// leaves out subdirectories and hidden files, such as those of a Kubernetes volume.
     static func files(in path: String) -> [String]? {
-        guard let folder: OpaquePointer = opendir(path) else { return nil }
-        defer { closedir(folder) }
-        var files: [String] = []
-        while let entry: UnsafeMutablePointer<dirent> = readdir(folder) {
-            let name: String = withUnsafeBytes(of: &entry.pointee.d_name) {
-                String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            var status: stat = stat()
-            if !name.hasPrefix("."), stat("\(path)/\(name)", &status) == 0, status.st_mode & S_IFMT == S_IFREG
-            {
-                files.append("\(path)/\(name)")
-            }
+        guard let names: [String] = try? LocalFile.names(in: path) else { return nil }
+        return names.filter { !$0.hasPrefix(".") }.sorted().map { "\(path)/\($0)" }.filter { (file: String) in
+            var status = stat()
+            return stat(file, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
         }
-        return files.sorted()
     }
 }

@@ -1,4 +1,5 @@
 import AdminAPI
+import CommandSupport
 import Coordination
 import Glibc
 import NIOCore
@@ -114,7 +115,7 @@ final class MigrationTarget {
     ///
     /// - Parameter jumps: raises the revision above any that the source can have issued after its last change that has arrived.
     func finish(with changes: ClosingChanges, _ result: MigrationResult, jumps: Bool) throws {
-        let clock = RevisionJump(toClockAt: Self.unixMilliseconds)
+        let clock = RevisionJump(toClockAt: PointInTime.nowUnixMilliseconds)
         var plain = MigrationCommand(.finish)
         plain.record.result = result
         var (batch, command): (MigrationBatch, MigrationCommand) = (
@@ -166,23 +167,17 @@ final class MigrationTarget {
 
     // MARK: Lag
 
-    private static var unixMilliseconds: Int64 {
-        var now: timespec = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
-        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
-    }
-
     /// The source has just said that this is its latest change.
     func observe(sourcePosition: Int64) {
         self.sourcePosition = sourcePosition
-        if goal == nil { goal = (sourcePosition, Self.unixMilliseconds) }
+        if goal == nil { goal = (sourcePosition, PointInTime.nowUnixMilliseconds) }
         noteProgress()
     }
 
     private func noteProgress() {
         guard let reached = goal, position >= reached.position, record.phase != .loading else { return }
         (goal, currentUnixMilliseconds) = (nil, reached.unixMilliseconds)
-        hasCaughtUp = Self.unixMilliseconds - reached.unixMilliseconds < 1000
+        hasCaughtUp = PointInTime.nowUnixMilliseconds - reached.unixMilliseconds < 1000
     }
 
     /// Whether the target has been less than a second behind since the last call.

@@ -128,23 +128,11 @@ extension CatalogReader {
         switch operation.place {
         case .node(let node): return try self.node(node.name).map { .node($0) }
         case .service(let service, let node):
-            return try storedService(service.id, on: node).map { .service($0) }
+            return try registeredService(service.id, on: node).map { .service($0) }
         case .check(let check, let node):
-            guard let found = try storedCheck(check.id, on: node) else { return nil }
-            let service = try found.serviceID.isEmpty ? nil : storedService(found.serviceID, on: node)
+            guard let found = try registeredCheck(check.id, on: node) else { return nil }
+            let service = try found.serviceID.isEmpty ? nil : registeredService(found.serviceID, on: node)
             return .check(found, on: node, of: service)
-        }
-    }
-
-    package func storedService(_ id: String, on node: String) throws -> CatalogService? {
-        try CatalogTable.services.withValue(of: CatalogNames.key(node, id), in: reader) {
-            try CatalogService(tableValue: $0)
-        }
-    }
-
-    func storedCheck(_ id: String, on node: String) throws -> CatalogCheck? {
-        try CatalogTable.checks.withValue(of: CatalogNames.key(node, id), in: reader) {
-            try CatalogCheck(tableValue: $0)
         }
     }
 }

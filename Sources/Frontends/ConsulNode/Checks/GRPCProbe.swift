@@ -1,3 +1,4 @@
+import Automata
 import ConsulWire
 import GRPC
 import NIOCore
@@ -23,12 +24,9 @@ struct GRPCProbe: Sendable {
 
     /// `HealthCheckRequest`: the service as field 1, behind its length.
     private var request: [UInt8] {
-        var (bytes, length): ([UInt8], Int) = ([0x0A], service.count)
-        while length >= 0x80 {
-            bytes.append(UInt8(length & 0x7F | 0x80))
-            length >>= 7
-        }
-        return bytes + [UInt8(length)] + service
+        var bytes: [UInt8] = [0x0A]
+        bytes.appendString(service)
+        return bytes
     }
 
     func run(on loop: any EventLoop, timeout: TimeAmount) -> EventLoopFuture<Probe.Result> {

@@ -1,5 +1,6 @@
 import ConsulWire
 import Coordination
+import FileAccess
 import Glibc
 import TextForms
 
@@ -72,16 +73,8 @@ enum ConsulDataDirectory {
     }
 
     private static func files(in directory: String) -> [String] {
-        guard let listing: OpaquePointer = opendir(directory) else { return [] }
-        defer { closedir(listing) }
-        var paths: [String] = []
-        while let entry: UnsafeMutablePointer<dirent> = readdir(listing) {
-            let name: String = withUnsafeBytes(of: entry.pointee.d_name) {
-                String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
-            }
-            // The names are hashes. This leaves out subdirectories and unfinished files.
-            if name.count >= 32, name.allSatisfy(\.isHexDigit) { paths.append("\(directory)/\(name)") }
-        }
-        return paths.sorted()
+        let names: [String] = (try? LocalFile.names(in: directory)) ?? []
+        // The names are hashes. This leaves out subdirectories and unfinished files.
+        return names.filter { $0.count >= 32 && $0.allSatisfy(\.isHexDigit) }.sorted().map { "\(directory)/\($0)" }
     }
 }

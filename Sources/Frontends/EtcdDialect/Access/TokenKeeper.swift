@@ -96,9 +96,5 @@ final class TokenKeeper: Sendable {
     }
 
     /// Seconds since 1970.
-    private static var now: Int64 {
-        var now = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
-        return Int64(now.tv_sec)
-    }
+    private static var now: Int64 { ClientTraffic.unixMilliseconds / 1000 }
 }

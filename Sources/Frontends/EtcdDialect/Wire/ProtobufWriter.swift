@@ -1,3 +1,5 @@
+import Automata
+
 /// Writes a message into a buffer that is used again for the next one.
 ///
 /// Fields with the value that absence means are left out, as proto3 does.
@@ -112,12 +114,5 @@ struct ProtobufWriter {
         varint(UInt64(field) << 3 | UInt64(type.rawValue))
     }
 
-    private mutating func varint(_ value: UInt64) {
-        var rest = value
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        bytes.append(UInt8(truncatingIfNeeded: rest))
-    }
+    private mutating func varint(_ value: UInt64) { bytes.appendNumber(value) }
 }

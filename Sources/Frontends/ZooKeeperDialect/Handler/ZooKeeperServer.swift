@@ -108,11 +108,7 @@ package final class ZooKeeperServer: Sendable {
     }
 
     /// Milliseconds since 1970.
-    func wallTime() -> Int64 {
-        var now = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
-        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
-    }
+    func wallTime() -> Int64 { ClientTraffic.unixMilliseconds }
 
     /// 16 bytes that nobody can guess.
     func drawPassword() -> [UInt8] {

@@ -1,5 +1,6 @@
 import Automata
 import CZlib
+import FileAccess
 import Glibc
 
 /// Why the data of an Apache ZooKeeper are not taken over.
@@ -18,15 +19,12 @@ struct ApacheFile {
     /// Those of one kind, oldest first. The folder is a `dataDir`, or the `version-2` in it.
     static func all(_ kind: String, in directory: String) throws -> [ApacheFile] {
         let folder = Self.folder(of: directory)
-        guard let stream = opendir(folder) else {
-            throw ApacheDataError("cannot read \(folder): \(String(cString: strerror(errno)))")
+        let names: [String]
+        do throws(FileFailure) { names = try LocalFile.names(in: folder) } catch {
+            throw ApacheDataError("cannot read \(folder): \(error.reason)")
         }
-        defer { closedir(stream) }
         var files: [ApacheFile] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                String(cString: UnsafeRawPointer($0).assumingMemoryBound(to: CChar.self))
-            }
+        for name in names {
             let parts = name.split(separator: ".")
             guard parts.count == 2 || parts.count == 3 && ["gz", "snappy"].contains(parts[2]),
                 parts[0] == kind,

@@ -102,16 +102,7 @@ extension ProgramSnapshot {
     }
 
     static func names(in directory: String) throws(ProgramError) -> [String] {
-        guard let open = opendir(directory) else { throw failure("open", directory) }
-        defer { closedir(open) }
-        var names: [String] = []
-        while let entry = readdir(open) {
-            names.append(
-                withUnsafePointer(to: &entry.pointee.d_name) {
-                    $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-                })
-        }
-        return names.filter { $0 != "." && $0 != ".." }
+        do { return try LocalFile.names(in: directory) } catch { throw ProgramError(error) }
     }
 
     static func remove(_ directory: String) {

@@ -1,4 +1,5 @@
 import Coordination
+import FileAccess
 import Glibc
 
 /// What the store and the disk say. It is read on a thread that may take its time.
@@ -60,14 +61,9 @@ struct StoreReport: Sendable {
 
     /// What the files take on the disk; what goes meanwhile does not count.
     private static func bytes(below directory: String, except other: String?) -> Int64 {
-        guard !directory.isEmpty, directory != other, let stream = opendir(directory) else { return 0 }
-        defer { closedir(stream) }
+        guard !directory.isEmpty, directory != other else { return 0 }
         var sum: Int64 = 0
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            guard name != ".", name != ".." else { continue }
+        for name in (try? LocalFile.names(in: directory)) ?? [] {
             let path = "\(directory)/\(name)"
             var status = stat()
             guard lstat(path, &status) == 0 else { continue }
