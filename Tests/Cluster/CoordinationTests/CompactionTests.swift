@@ -196,9 +196,9 @@ import Testing
         try harness.put("a", "first")
         for round in 1...20_000 { try harness.put("hot", "\(round)") }
         try harness.put("z", "last")
-        let reader = SteppingReader()
+        let costs = StepCount()
         try harness.store.read { view in
-            reader.view = view
+            let reader = CountingReader(view, costs)
             let result = try KeyValueReader(reader).range(RangeQuery(range: keys("a", "")))
             #expect(result.keyValues.map(text) == ["a=first@2", "hot=20000@20002", "z=last@20003"])
             var old = RangeQuery(range: keys("a", ""))
@@ -206,48 +206,9 @@ import Testing
             #expect(
                 try KeyValueReader(reader).range(old).keyValues.map(text) == ["a=first@2", "hot=9998@10000"])
         }
-        #expect(reader.steps < 100, "\(reader.steps) steps")
+        #expect(costs.steps < 100, "\(costs.steps) steps")
         try harness.apply(.compact(revision: 20_003))
         try harness.removeAllCompacted()
         #expect(try harness.storedVersions() == 3)
     }
-}
-
-/// Counts how often its cursors move.
-final class SteppingReader: OrderedReader {
-    var view: (any OrderedReader)!
-    var steps = 0
-
-    func value(of key: UnsafeRawBufferPointer, in table: StoreTable) throws -> UnsafeRawBufferPointer? {
-        try view.value(of: key, in: table)
-    }
-    func cursor(in table: StoreTable) throws -> any OrderedCursor {
-        SteppingCursor(cursor: try view.cursor(in: table), reader: self)
-    }
-    func sharedCursor(in table: StoreTable) throws -> any OrderedCursor { try cursor(in: table) }
-}
-
-final class SteppingCursor: OrderedCursor {
-    private let cursor: any OrderedCursor
-    private let reader: SteppingReader
-
-    init(cursor: any OrderedCursor, reader: SteppingReader) {
-        self.cursor = cursor
-        self.reader = reader
-    }
-
-    private func step(_ body: () throws -> Bool) rethrows -> Bool {
-        reader.steps += 1
-        return try body()
-    }
-    func seek(atOrAfter key: UnsafeRawBufferPointer) throws -> Bool {
-        try step { try cursor.seek(atOrAfter: key) }
-    }
-    func seek(before key: UnsafeRawBufferPointer) throws -> Bool { try step { try cursor.seek(before: key) } }
-    func seekToFirst() throws -> Bool { try step { try cursor.seekToFirst() } }
-    func seekToLast() throws -> Bool { try step { try cursor.seekToLast() } }
-    func next() throws -> Bool { try step { try cursor.next() } }
-    func previous() throws -> Bool { try step { try cursor.previous() } }
-    var key: UnsafeRawBufferPointer { cursor.key }
-    var value: UnsafeRawBufferPointer { cursor.value }
 }

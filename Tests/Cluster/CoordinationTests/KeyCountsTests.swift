@@ -2,18 +2,6 @@ import Testing
 
 @testable import Coordination
 
-/// A seeded source of random numbers (SplitMix64), so that a failure comes again.
-private struct Draws {
-    var state: UInt64
-
-    mutating func below(_ bound: Int) -> Int {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = (state ^ (state >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return Int((mixed ^ (mixed >> 31)) % UInt64(bound))
-    }
-}
-
 @Suite("How many keys are in a range") struct KeyCountsTests {
     private func key(_ number: Int) -> String {
         let digits = String(number)
@@ -49,7 +37,7 @@ private struct Draws {
 
     @Test("counts of any range are what a walk finds, while keys come and go", arguments: UInt64(1)...3)
     func random(seed: UInt64) throws {
-        var draws = Draws(state: seed)
+        var draws = SeededNumbers(seed: seed)
         let harness = try SpaceHarness()
         var stretches = 0
         for _ in 0..<12 {

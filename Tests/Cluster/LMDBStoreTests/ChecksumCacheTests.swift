@@ -109,7 +109,7 @@ import Testing
     @Test("a damaged cache changes no row")
     func damagedCache() throws {
         let expected = try create()
-        var random = SeededRandom(state: 1)
+        var random = SeededNumbers(seed: 1)
         for path in cacheFiles {
             for _ in 0..<5 {
                 let offset = Int.random(in: 0..<(try readFile(path).count), using: &random)

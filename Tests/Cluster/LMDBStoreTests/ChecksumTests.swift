@@ -18,7 +18,7 @@ import Testing
     }
 
     /// Writes and removes short and long keys with small and large values, and flushes.
-    private func churn(_ store: LayeredStore, _ random: inout SeededRandom, rows: Int) throws {
+    private func churn(_ store: LayeredStore, _ random: inout SeededNumbers, rows: Int) throws {
         try store.write { transaction in
             for _ in 0..<rows {
                 let table: StoreTable = Bool.random(using: &random) ? .index : .family
@@ -68,7 +68,7 @@ import Testing
 
     @Test("a changed byte in a closed store is harmless or refused at the start")
     func flipWhileClosed() throws {
-        var random = SeededRandom(state: 1)
+        var random = SeededNumbers(seed: 1)
         let expected: [[[UInt8]]]
         do {
             let store = try open()
@@ -94,14 +94,14 @@ import Testing
 
     @Test("a changed byte in an open store reaches no reader and no later flush")
     func flipWhileOpen() throws {
-        var random = SeededRandom(state: 2)
+        var random = SeededNumbers(seed: 2)
         do {
             let store = try open()
             for _ in 0..<3 { try churn(store, &random, rows: 200) }
         }
         let (whole, wholePoint) = (try readFile(data), try readFile(point))
         func change(_ store: LayeredStore) throws {
-            var random = SeededRandom(state: 3)
+            var random = SeededNumbers(seed: 3)
             try churn(store, &random, rows: 20)
         }
         let expected: [[[UInt8]]]
@@ -155,7 +155,7 @@ import Testing
 
     @Test("a lost or misdirected write of a page is refused at the start")
     func lostWrite() throws {
-        var random = SeededRandom(state: 4)
+        var random = SeededNumbers(seed: 4)
         let older: [UInt8]
         let expected: [[[UInt8]]]
         do {
@@ -201,7 +201,7 @@ import Testing
 
     @Test("the checksums that commits maintain are those that a start computes")
     func incrementalDigest() throws {
-        var random = SeededRandom(state: 5)
+        var random = SeededNumbers(seed: 5)
         for _ in 0..<8 {
             let store = try open()
             for _ in 0..<4 { try churn(store, &random, rows: Int.random(in: 1...400, using: &random)) }

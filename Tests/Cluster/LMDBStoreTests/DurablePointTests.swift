@@ -11,7 +11,7 @@ import Testing
     private var point: String { "\(directory.store)/\(PointFile.name)" }
 
     /// Changes every table at random: short and long keys, small and large values, removals.
-    private func churn(_ store: LayeredStore, _ random: inout SeededRandom, transactions: Int) throws {
+    private func churn(_ store: LayeredStore, _ random: inout SeededNumbers, transactions: Int) throws {
         for _ in 0..<transactions {
             try store.write { transaction in
                 for _ in 0..<Int.random(in: 1...30, using: &random) {
@@ -33,7 +33,7 @@ import Testing
 
     @Test("a store that was not closed opens as it was last synchronised")
     func forgetsWhatWasNotSynchronised() throws {
-        var random = SeededRandom(state: 1)
+        var random = SeededNumbers(seed: 1)
         var expected: [[[UInt8]]] = StoreTable.allCases.map { _ in [] }
         for _ in 0..<12 {
             let store = try LMDBStore.open(directory.store)
@@ -48,7 +48,7 @@ import Testing
 
     @Test("what went to the data file and was not made the point is forgotten, and memory with it")
     func writtenOutAndNotSynchronised() throws {
-        var random = SeededRandom(state: 3)
+        var random = SeededNumbers(seed: 3)
         var expected: [[[UInt8]]] = StoreTable.allCases.map { _ in [] }
         for _ in 0..<6 {
             let store = try LMDBStore.open(directory.store)
@@ -77,7 +77,7 @@ import Testing
 
     @Test("after a loss of power that kept any mixture of pages the store is as it was last synchronised")
     func anyMixtureOfPages() throws {
-        var random = SeededRandom(state: 7)
+        var random = SeededNumbers(seed: 7)
         var expected: [[[UInt8]]] = StoreTable.allCases.map { _ in [] }
         for round in 0..<60 {
             let synced: [UInt8]
@@ -110,7 +110,7 @@ import Testing
 
     @Test("a point that was written in part leaves the one before")
     func tornPoint() throws {
-        var random = SeededRandom(state: 3)
+        var random = SeededNumbers(seed: 3)
         let store = try LMDBStore.open(directory.store)
         try churn(store, &random, transactions: 5)
         try store.synchronize()
@@ -137,7 +137,7 @@ import Testing
     func refused() throws {
         do {
             let store = try LMDBStore.open(directory.store)
-            var random = SeededRandom(state: 5)
+            var random = SeededNumbers(seed: 5)
             try churn(store, &random, transactions: 20)
             store.close()
         }
@@ -145,7 +145,7 @@ import Testing
         try writeFile(Array(whole[..<(whole.count / 2)]), data)
         #expect { try LMDBStore.open(directory.store) } throws: { ($0 as? StoreError)?.code == .damaged }
         // Anything of the same length: nothing is looked for where it says.
-        var random = SeededRandom(state: 11)
+        var random = SeededNumbers(seed: 11)
         for _ in 0..<20 {
             try writeFile(whole.map { _ in UInt8.random(in: 0...255, using: &random) }, data)
             #expect { try LMDBStore.open(directory.store) } throws: { ($0 as? StoreError)?.code == .damaged }
@@ -187,7 +187,7 @@ import Testing
     @Test("the estimate of what a point would cost grows with writes and falls with the point")
     func estimate() throws {
         let store = try LMDBStore.open(directory.store)
-        var random = SeededRandom(state: 9)
+        var random = SeededNumbers(seed: 9)
         #expect(store.bytesWrittenSincePoint == 0)
         try churn(store, &random, transactions: 10)
         #expect(store.bytesWrittenSincePoint > 10 * 4096)

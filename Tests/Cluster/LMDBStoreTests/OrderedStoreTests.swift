@@ -123,7 +123,7 @@ import Testing
             let directory = TestDirectory()
             let store: any OrderedStore =
                 kind == .memory ? MemoryStore() : try LMDBStore.open(directory.store)
-            var random = SeededRandom(state: seed)
+            var random = SeededNumbers(seed: seed)
             var model = SortedModel()
             var keys = KeyMaker(isLong: seed % 2 == 0)
             for _ in 0..<15 {
@@ -175,7 +175,7 @@ import Testing
             let store: any OrderedStore =
                 kind == .memory ? MemoryStore() : try LMDBStore.open(directory.store)
             var (random, model, keys) = (
-                SeededRandom(state: seed), SortedModel(), KeyMaker(isLong: seed == 4)
+                SeededNumbers(seed: seed), SortedModel(), KeyMaker(isLong: seed == 4)
             )
             var removed = 0
             for round in 0..<24 {
@@ -223,7 +223,7 @@ import Testing
 
     /// A transaction that fails in the end.
     private func rollBack(
-        _ store: any OrderedStore, _ keys: inout KeyMaker, _ random: inout SeededRandom
+        _ store: any OrderedStore, _ keys: inout KeyMaker, _ random: inout SeededNumbers
     ) throws {
         struct Refused: Error {}
         #expect(throws: Refused.self) {
@@ -244,7 +244,7 @@ import Testing
     /// One key's value, and a walk that begins around it and turns at random.
     private func agree(
         _ reader: any OrderedReader, _ model: SortedModel, _ key: [UInt8], steps: Int,
-        _ random: inout SeededRandom
+        _ random: inout SeededNumbers
     ) throws {
         #expect(try reader.value(of: key, in: .index) == model.value(key))
         let cursor =
@@ -298,7 +298,7 @@ struct KeyMaker {
         }
     }
 
-    mutating func next(_ random: inout SeededRandom) -> [UInt8] {
+    mutating func next(_ random: inout SeededNumbers) -> [UInt8] {
         var key = stems[Int.random(in: 0..<stems.count, using: &random)]
         for _ in 0..<Int.random(in: key.isEmpty ? 1...3 : 0...2, using: &random) {
             key.append([0, 1, 7, 255][Int.random(in: 0..<4, using: &random)])

@@ -79,7 +79,7 @@ import Testing
         CatalogCommand.key(.put(key, value: value, flags: 0, .none), fence: nil).command
     }
 
-    private func smallCommand(_ random: inout SeededRandom) -> Command {
+    private func smallCommand(_ random: inout SeededNumbers) -> Command {
         let (key, value) = (bytes("t/\(random.next() % 30)"), bytes("\(random.next())"))
         switch random.next() % 16 {
         case 0..<4:
@@ -114,7 +114,7 @@ import Testing
 
     @Test("has the effect of executing it, whatever is applied in between", arguments: UInt64(1)...8)
     func equivalence(seed: UInt64) throws {
-        var random = SeededRandom(state: seed)
+        var random = SeededNumbers(seed: seed)
         let (staging, plain) = (try Replica(), try Replica())
         func apply(_ commands: [Command]) throws {
             for each in [staging, plain] { try each.apply(commands) }

@@ -11,7 +11,7 @@ struct RowTreeTests {
     enum Keys: CaseIterable {
         case random, ascending, descending, oneKey, shortWithZeros, longPrefixes, turns
 
-        func key(_ number: Int, _ random: inout SeededRandom) -> [UInt8] {
+        func key(_ number: Int, _ random: inout SeededNumbers) -> [UInt8] {
             func digits(_ value: Int) -> [UInt8] { bytes(String(1_000_000 + value)) }
             switch self {
             case .random: return bytes("random/") + digits(.random(in: 0..<100_000, using: &random))
@@ -82,7 +82,7 @@ struct RowTreeTests {
 
     @Test("it leads to the nearest version, whatever transactions were taken back", arguments: Keys.allCases)
     func nearest(keys: Keys) throws {
-        var random = SeededRandom(state: 1)
+        var random = SeededNumbers(seed: 1)
         let rows = Rows()
         var sorted = [rows.head]
         var (number, transaction) = (0, UInt64(1))
@@ -126,7 +126,7 @@ struct RowTreeTests {
         let strays = Atomic(0)
         let (begun, ended) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
         DispatchQueue(label: "reader").async {
-            var random = SeededRandom(state: 2)
+            var random = SeededNumbers(seed: 2)
             begun.signal()
             repeat {
                 let wanted = key(.random(in: 1..<500_000, using: &random))
@@ -137,7 +137,7 @@ struct RowTreeTests {
             ended.signal()
         }
         begun.wait()
-        var random = SeededRandom(state: 3)
+        var random = SeededNumbers(seed: 3)
         for transaction in UInt64(2)..<1_000 {
             for _ in 0..<20 {
                 let added = key(.random(in: 0..<500_000, using: &random))

@@ -23,18 +23,6 @@ final class TestDirectory {
     var store: String { "\(path)/store" }
 }
 
-/// A seeded source of random numbers (SplitMix64), so that a failure comes again.
-struct SeededRandom: RandomNumberGenerator {
-    var state: UInt64
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = (state ^ (state >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return mixed ^ (mixed >> 31)
-    }
-}
-
 extension LayeredStore {
     /// What a durable point begins with.
     func writeOut(_ layers: [MemoryLayer]) throws {

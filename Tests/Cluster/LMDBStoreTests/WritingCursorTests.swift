@@ -18,7 +18,7 @@ import Testing
     func runs(seed: UInt64) throws {
         let directory = TestDirectory()
         let store = try LMDBStore.open(directory.store)
-        var random = SeededRandom(state: seed)
+        var random = SeededNumbers(seed: seed)
         var models = Self.tables.map { _ in SortedModel() }
         for _ in 0..<10 {
             try store.file.write { transaction in
@@ -38,7 +38,7 @@ import Testing
     /// Puts, appends or removes ascending keys; now and then all that there can be.
     private func writeRun(
         in transaction: any OrderedTransaction, _ table: StoreTable, _ model: inout SortedModel,
-        _ random: inout SeededRandom
+        _ random: inout SeededNumbers
     ) throws {
         let isWhole = Int.random(in: 0..<5, using: &random) == 0
         let first = isWhole ? 0 : Int.random(in: 0..<400, using: &random)

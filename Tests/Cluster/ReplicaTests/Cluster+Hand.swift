@@ -3,6 +3,10 @@ import Paxos
 
 @testable import Replica
 
+let p1 = ProcessID(1)
+let p2 = ProcessID(2)
+let p3 = ProcessID(3)
+
 /// What tests that lead a cluster by the hand have in common.
 extension Cluster {
     /// A cluster in which everybody is a voter and has started, and nobody leads.

@@ -7,8 +7,8 @@ import Testing
 @Suite("Wire forms") struct CodingTests {
     /// Values with everything in them, drawn from a seed.
     private struct Values {
-        var draws: SplitMix
-        init(_ seed: UInt64) { draws = SplitMix(seed: seed) }
+        var draws: SeededNumbers
+        init(_ seed: UInt64) { draws = SeededNumbers(seed: seed) }
 
         mutating func number() -> UInt64 {
             let bits = UInt64(draws.below(62))

@@ -5,9 +5,6 @@ import Testing
 @testable import Replica
 
 @Suite("Replacing a voter's disk") struct DiskReplacementTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
     private let restoration = ConfigurationChange.replace(ProcessID(2), with: ProcessID(2), disk: DiskID(222))
 
     private func give(_ disk: UInt64, to process: UInt64, _ cluster: inout Cluster) {

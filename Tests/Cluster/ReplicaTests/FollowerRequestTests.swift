@@ -6,9 +6,6 @@ import Testing
 
 /// A follower asks the leader once for all reads that wait, and an answer is for those alone.
 @Suite("What a follower asks of its leader") struct FollowerRequestTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-
     /// p1 leads and has answered a read of p2, and "x" was chosen since; with a copy of the answer.
     private func answered() -> (cluster: Cluster, copies: [Cluster.Envelope]) {
         var cluster = Cluster.started(3)

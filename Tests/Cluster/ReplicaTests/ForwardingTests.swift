@@ -6,20 +6,6 @@ import Testing
 
 /// What a follower forwards when leadership is handed over meanwhile.
 @Suite("Forwarding") struct ForwardingTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
-    private func settle(_ cluster: inout Cluster) {
-        while true {
-            for process in [p1, p2, p3] where !cluster[process.rawValue].pending.isEmpty {
-                cluster.sync(process)
-            }
-            guard !cluster.network.isEmpty else { return }
-            cluster.deliver(cluster.network.removeFirst())
-        }
-    }
-
     private func propose(_ number: UInt64, at process: ProcessID, _ cluster: inout Cluster) {
         let id = ProposalID(process: process, number: number)
         cluster.step(.proposed([Proposal(id: id, payload: Payload("\(number)"))]), at: process)
@@ -39,13 +25,13 @@ import Testing
     private func handover() -> Cluster {
         var cluster = Cluster([p1, p2, p3], bootstrap: Configuration(voters: [p1, p2, p3]))
         cluster.startAll()
-        settle(&cluster)
+        cluster.settle()
         cluster.fire(.election, at: p1)
-        settle(&cluster)
+        cluster.settle()
         cluster.cut = [[p1, p3]]
         cluster.step(.transferRequested(to: p3), at: p1)
         propose(1, at: p2, &cluster)
-        settle(&cluster)
+        cluster.settle()
         cluster.cut = []
         #expect(cluster[2].refused.isEmpty && chosen(1, of: p2, cluster) == 0)
         return cluster
@@ -76,7 +62,7 @@ import Testing
         for refusal in refusals { cluster.deliver(refusal) }
         #expect(cluster[2].refused.count == 2)
         cluster.network += forwarded
-        settle(&cluster)
+        cluster.settle()
         #expect(chosen(1, of: p2, cluster) == 1)
         #expect(cluster.violations == [])
     }
@@ -85,19 +71,19 @@ import Testing
     func proposedBefore() {
         var cluster = Cluster([p1, p2, p3], bootstrap: Configuration(voters: [p1, p2, p3]))
         cluster.startAll()
-        settle(&cluster)
+        cluster.settle()
         cluster.fire(.election, at: p1)
-        settle(&cluster)
+        cluster.settle()
         propose(1, at: p2, &cluster)
         let copies = cluster.network
-        settle(&cluster)
+        cluster.settle()
         #expect(chosen(1, of: p2, cluster) == 1)
         propose(2, at: p2, &cluster)
         let late = cluster.network
         cluster.network = []
         cluster.now = cluster.now + .seconds(5)
         cluster.fire(.election, at: p3)
-        settle(&cluster)
+        cluster.settle()
         #expect(cluster.replica(3).isLeader)
 
         cluster.network += copies + late + late
@@ -120,7 +106,7 @@ import Testing
         cluster.elect(1)
         propose(1, at: p2, &cluster)
         let copies = cluster.network
-        settle(&cluster)
+        cluster.settle()
         #expect(copies.count == 1 && chosen(1, of: p2, cluster) == 1)
         for process in [3, 1] as [UInt64] {
             cluster.now = cluster.now + .seconds(5)
@@ -128,7 +114,7 @@ import Testing
             #expect(cluster.replica(process).isLeader)
         }
         cluster.network += copies
-        settle(&cluster)
+        cluster.settle()
         #expect(chosen(1, of: p2, cluster) == 1)
         #expect(cluster.violations == [])
     }

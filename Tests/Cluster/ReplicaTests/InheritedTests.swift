@@ -6,10 +6,6 @@ import Testing
 
 /// A leader knows that it leads before it knows all that was chosen before.
 @Suite("What a leader inherits") struct InheritedTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
     /// p1 has chosen "end", and p2, which has accepted it, does not know that when it comes to lead.
     private func succeeded() -> Cluster {
         var cluster = Cluster.started(3)

@@ -5,10 +5,6 @@ import Testing
 @testable import Replica
 
 @Suite("Proposals that are bound to their leader") struct LeaderBoundProposalTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
     private func proposal(_ text: String, _ number: UInt64, at process: ProcessID, isBound: Bool) -> Proposal
     {
         var proposal = Proposal(id: ProposalID(process: process, number: number), payload: Payload(text))

@@ -7,10 +7,6 @@ import Testing
 /// With lease reads an acceptor that a leader may count on promises nothing. Each way around that is only for
 /// the leader who opened it.
 @Suite("Whom a lease binds") struct LeaseBindingTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
     private func started(_ count: UInt64 = 3) -> Cluster {
         Cluster.started(count) { $0.leaseReadsClockDriftPPM = 1_000 }
     }

@@ -6,10 +6,6 @@ import Testing
 
 /// How a leader ends that leads no more: it is told so, or nobody answers it.
 @Suite("Leaders of the past") struct PastLeaderTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
     /// p1 leads and does not know that p3 has been elected by p2.
     private func deposed() -> Cluster {
         var cluster = Cluster.started(3)

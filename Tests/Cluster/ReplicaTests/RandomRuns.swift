@@ -3,24 +3,6 @@ import Paxos
 
 @testable import Replica
 
-/// A small generator whose draws are the same everywhere. (Steele, Lea, Flood, Fast splittable pseudorandom
-/// number generators, OOPSLA 2014.)
-struct SplitMix {
-    var state: UInt64
-    init(seed: UInt64) { state = seed }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var z = state
-        z = (z ^ (z >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        z = (z ^ (z >> 27)) &* 0x94d0_49bb_1331_11eb
-        return z ^ (z >> 31)
-    }
-
-    mutating func below(_ bound: Int) -> Int { Int(next() % UInt64(bound)) }
-    mutating func chance(_ percent: Int) -> Bool { below(100) < percent }
-}
-
 /// Draws what happens to a cluster: everything that may go wrong at once, then nothing any more, after which
 /// every process must come to the same state.
 struct RandomRun {
@@ -35,8 +17,8 @@ struct RandomRun {
     }
 
     final class Draws {
-        var source: SplitMix
-        init(_ seed: UInt64) { source = SplitMix(seed: seed) }
+        var source: SeededNumbers
+        init(_ seed: UInt64) { source = SeededNumbers(seed: seed) }
     }
 
     let faults: Faults

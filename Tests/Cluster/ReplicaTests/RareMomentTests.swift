@@ -6,9 +6,6 @@ import Testing
 
 /// Rules whose moment lasts a message or two, so that seeded runs seldom meet it.
 @Suite("Rules for rare moments") struct RareMomentTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
     private let change = ProposalID(process: ProcessID(1), number: 1)
 
     /// p1 leads three, and all have just answered it.

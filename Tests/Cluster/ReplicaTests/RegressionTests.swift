@@ -6,21 +6,6 @@ import Testing
 
 /// What the simulator has found, reduced to the steps that matter.
 @Suite("Found by simulation") struct RegressionTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
-    /// Delivers and syncs until nothing is under way.
-    private func settle(_ cluster: inout Cluster) {
-        while true {
-            for process in [p1, p2, p3] where !cluster[process.rawValue].pending.isEmpty {
-                cluster.sync(process)
-            }
-            guard !cluster.network.isEmpty else { return }
-            cluster.deliver(cluster.network.removeFirst())
-        }
-    }
-
     private func isolate(_ process: ProcessID, _ cluster: inout Cluster) {
         cluster.cut = []
         for other in [p1, p2, p3] where other != process {
@@ -32,14 +17,14 @@ import Testing
     private func elect(_ process: ProcessID, _ cluster: inout Cluster) {
         cluster.now = cluster.now + .seconds(5)
         cluster.fire(.election, at: process)
-        settle(&cluster)
+        cluster.settle()
     }
 
     @Test("a change of configuration that lost its slot to another prefix is not proposed again after it")
     func staleConfiguration() {
         var cluster = Cluster([p1, p2, p3], bootstrap: Configuration(voters: [p1, p2, p3]))
         cluster.startAll()
-        settle(&cluster)
+        cluster.settle()
         elect(p2, &cluster)
         #expect(cluster.replica(2).isLeader)
 
@@ -49,7 +34,7 @@ import Testing
         cluster.step(.proposed([payload]), at: p2)
         cluster.step(.proposed([Proposal(id: .init(process: p2, number: 2), payload: Payload("b"))]), at: p2)
         cluster.step(.reconfigurationRequested(.init(process: p2, number: 3), .remove(p1)), at: p2)
-        settle(&cluster)
+        cluster.settle()
 
         // p1 leads, and changes the configuration in an earlier slot.
         elect(p1, &cluster)
@@ -69,11 +54,11 @@ import Testing
         for number in 1...6 as ClosedRange<UInt64> {
             cluster.fire(.resend, at: p1)
             cluster.fire(.heartbeat, at: p1)
-            settle(&cluster)
+            cluster.settle()
             cluster.step(
                 .proposed([Proposal(id: .init(process: p1, number: 10 + number), payload: Payload("c"))]),
                 at: p1)
-            settle(&cluster)
+            cluster.settle()
         }
         #expect(cluster.violations == [])
         #expect(cluster.replica(1).configuration.voters == [p1, p2, p3])

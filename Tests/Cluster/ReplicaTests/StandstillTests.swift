@@ -6,10 +6,6 @@ import Testing
 
 /// A quorum that hears each other gets on, whatever was lost before.
 @Suite("No standstill") struct StandstillTests {
-    private let p1 = ProcessID(1)
-    private let p2 = ProcessID(2)
-    private let p3 = ProcessID(3)
-
     /// p1 is elected by p2, which dies; p3 accepts its noop, and the answer is lost. The answer to a heartbeat
     /// says that p3 has everything, and nothing of what is durable there.
     @Test("a leader asks again when the answer to its first proposal was lost")

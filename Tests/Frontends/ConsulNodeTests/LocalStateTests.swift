@@ -34,7 +34,7 @@ import TextForms
         }
     }
 
-    private func randomChange(_ random: inout TestRandom) -> NodeChange {
+    private func randomChange(_ random: inout SeededNumbers) -> NodeChange {
         let (service, id) = (
             "s\(Int.random(in: 0..<3, using: &random))", "c\(Int.random(in: 0..<5, using: &random))"
         )
@@ -70,7 +70,7 @@ import TextForms
         "the catalog equals the state after a sync, whatever was interrupted or changed by others",
         arguments: 0..<50)
     func converges(seed: UInt64) throws {
-        var random = TestRandom(seed: seed)
+        var random = SeededNumbers(seed: seed)
         var (state, catalog) = (LocalState(), CatalogNodeState())
         var wasInterrupted = false
         for _ in 0..<100 {
@@ -99,7 +99,7 @@ import TextForms
 
     @Test("the records of a state file give the same state, also after they are compacted", arguments: 0..<20)
     func replays(seed: UInt64) throws {
-        var random = TestRandom(seed: seed)
+        var random = SeededNumbers(seed: seed)
         var (state, bytes) = (LocalState(), [UInt8]())
         for time in Int64(0)..<60 {
             let change = randomChange(&random)
@@ -168,14 +168,5 @@ import TextForms
         }
         #expect(state.services.values.map(\.value.name).sorted() == ["b", "new"])
         #expect(state.checks.values.map(\.value) == [check("c", of: "kept", ttl: 9)])
-    }
-}
-
-private struct TestRandom: RandomNumberGenerator {
-    var seed: UInt64
-
-    mutating func next() -> UInt64 {
-        seed = seed &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-        return seed ^ (seed >> 29)
     }
 }

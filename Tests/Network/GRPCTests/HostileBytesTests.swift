@@ -8,7 +8,7 @@ import Testing
     @Test("10,000 random and mutated byte streams crash nothing and leak nothing")
     func fuzz() {
         let recordings = Self.recordings()
-        var random = SplitMix(state: 0x5EED)
+        var random = SeededNumbers(seed: 0x5EED)
         let log = EchoService.Log()
         for round in 0..<10_000 {
             var bytes: [UInt8]
@@ -29,7 +29,7 @@ import Testing
     @Test("a recorded conversation cut off at any byte leaves nothing behind")
     func cutOff() {
         let log = EchoService.Log()
-        var random = SplitMix(state: 1)
+        var random = SeededNumbers(seed: 1)
         for recording in Self.recordings() {
             for end in 0..<min(recording.count, 1500) {
                 Self.converse(Array(recording.prefix(end)), log, &random)
@@ -39,7 +39,7 @@ import Testing
     }
 
     /// Feeds the bytes in pieces of random size to a session of its own, taking answers in between.
-    private static func converse(_ bytes: [UInt8], _ log: EchoService.Log, _ random: inout SplitMix) {
+    private static func converse(_ bytes: [UInt8], _ log: EchoService.Log, _ random: inout SeededNumbers) {
         weak var weakSession: HTTP2Session?
         do {
             var settings = GRPCSettings()
@@ -120,7 +120,7 @@ import Testing
     }
 
     private static func mutate(
-        _ bytes: inout [UInt8], _ others: [[UInt8]], _ random: inout SplitMix
+        _ bytes: inout [UInt8], _ others: [[UInt8]], _ random: inout SeededNumbers
     ) {
         guard bytes.count > 30 else { return }
         // The preface is left alone, or nothing else would ever be tried.
@@ -139,7 +139,7 @@ import Testing
     }
 
     /// Changes one field of the header of one whole frame, or repeats the frame.
-    private static func damageFrame(_ bytes: inout [UInt8], _ random: inout SplitMix) {
+    private static func damageFrame(_ bytes: inout [UInt8], _ random: inout SeededNumbers) {
         var starts: [Int] = []
         var start = 24
         while start + 9 <= bytes.count {
@@ -157,18 +157,5 @@ import Testing
             let end = starts.first { $0 > frame } ?? bytes.count
             bytes.insert(contentsOf: Array(bytes[frame..<end]), at: end)
         }
-    }
-}
-
-/// Splitmix64: small, and the same numbers for the same seed everywhere.
-private struct SplitMix {
-    var state: UInt64
-
-    mutating func below(_ bound: Int) -> Int {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var z = state
-        z = (z ^ (z >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        z = (z ^ (z >> 27)) &* 0x94D0_49BB_1331_11EB
-        return Int((z ^ (z >> 31)) % UInt64(max(1, bound)))
     }
 }

@@ -10,16 +10,6 @@ import Testing
     private static let put =
         "PUT /a HTTP/1.1\r\nhost: x:1\r\nX-Consul-Token: t\r\nContent-Length: 2\r\n\r\nab"
 
-    private struct Random: RandomNumberGenerator {
-        var state: UInt64
-
-        mutating func next() -> UInt64 {
-            state &+= 0x9E37_79B9_7F4A_7C15
-            let mixed = (state ^ state >> 30) &* 0xBF58_476D_1CE4_E5B9
-            return (mixed ^ mixed >> 27) &* 0x94D0_49BB_1331_11EB
-        }
-    }
-
     /// Responds when the test says so, in the way that the request's target names.
     private final class Echo: HTTPRequests {
         unowned let connection: HTTPConnection
@@ -120,7 +110,7 @@ import Testing
             "PUT /refused HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\na", "GET /a HTTP/1.1\r\n\r\n",
             "GET /a HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n", "nonsense\r\n\r\n", Self.get,
         ]
-        var random = Random(state: 1)
+        var random = SeededNumbers(seed: 1)
         for _ in 0..<500 {
             var reads: [String?] = []
             for _ in 0..<Int.random(in: 0...3, using: &random) {
@@ -141,7 +131,7 @@ import Testing
             "Transfer-Encoding: chunked\r\n", "Proxy-Connection: close\r\n", "CONNECTION: close\r\n", "0",
             "+",
         ]
-        var (random, accepted) = (Random(state: 2), 0)
+        var (random, accepted) = (SeededNumbers(seed: 2), 0)
         for round in 0..<30_000 {
             var bytes = Array((round % 2 == 0 ? Self.get : Self.put).utf8)
             for _ in 0..<Int.random(in: 1...2, using: &random) {

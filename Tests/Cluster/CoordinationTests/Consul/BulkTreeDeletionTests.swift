@@ -106,7 +106,7 @@ import Testing
 
     @Test("its change concerns exactly the watchers whose range overlaps the tree", arguments: UInt64(1)...5)
     func watchers(seed: UInt64) {
-        var random = TestRandom(seed: seed)
+        var random = SeededNumbers(seed: seed)
         func name() -> [UInt8] {
             (0..<Int.random(in: 0...3, using: &random)).map { _ in [0, 1, 255].randomElement(using: &random)!
             }

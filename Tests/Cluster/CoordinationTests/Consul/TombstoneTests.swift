@@ -22,7 +22,7 @@ import Testing
         ])
     func deferred(deletionsPerRevision: [Int]) throws {
         let results = try [true, false].map { isDeferred in
-            var (state, random) = (CatalogState(), TestRandom(seed: 1))
+            var (state, random) = (CatalogState(), SeededNumbers(seed: 1))
             let store = MemoryStore()
             var states: [CatalogState] = []
             for (revision, count) in zip(Int64(1)..., deletionsPerRevision) {

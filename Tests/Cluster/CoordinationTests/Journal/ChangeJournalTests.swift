@@ -72,7 +72,7 @@ import Testing
         "it stays within its size across restarts, and is complete after the revision that it names",
         arguments: UInt64(1)...10)
     func size(seed: UInt64) throws {
-        var random = TestRandom(seed: seed)
+        var random = SeededNumbers(seed: seed)
         let store = try JournaledStore(bytes: 300_000)
         var written: [(revision: Int64, key: String)] = []
         for round in 0..<40 {

@@ -96,14 +96,3 @@ final class JournaledStore {
         return bytes
     }
 }
-
-struct TestRandom: RandomNumberGenerator {
-    private var hash = StableHash()
-
-    init(seed: UInt64) { hash.combine(seed) }
-
-    mutating func next() -> UInt64 {
-        hash.combine(1)
-        return hash.value.low
-    }
-}

@@ -146,7 +146,7 @@ import Testing
     func randomWrites(space: SpaceID) throws {
         var steps = 0
         for seed in UInt64(1)...25 {
-            var random = TestRandom(seed: seed)
+            var random = SeededNumbers(seed: seed)
             let world = try World(space)
             func scramble() throws {
                 for _ in 0..<80 {

@@ -1,0 +1,1 @@
+../CoordinationTests/SeededNumbers.swift

@@ -1,0 +1,1 @@
+../../Cluster/CoordinationTests/SeededNumbers.swift
