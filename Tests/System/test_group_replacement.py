@@ -12,9 +12,10 @@ import time
 from pathlib import Path
 
 import pytest
-from harness.group_network import Network, system
+from harness.group_network import Network
 from harness.group_replicas import Replicas
 from harness.servers import until
+from torture.isolation import system
 
 IS_LONG = os.environ.get("SYNOD_LONG_TESTS") == "1"
 PREVIOUS = os.environ.get("SYNOD_PREVIOUS_BINARY")

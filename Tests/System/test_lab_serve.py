@@ -20,7 +20,6 @@ SCREENSHOTS = os.environ.get("SYNOD_TEST_SCREENSHOTS")
 CHOICES = "[...document.querySelectorAll('#choices button')].map(it => it.lastChild.textContent)"
 SENTENCE = "document.getElementById('sentence').textContent"
 PROSPECTS = "document.getElementById('prospects').textContent"
-SETTLED = f"!{PROSPECTS}.includes('is looking')"
 
 
 @pytest.fixture(scope="module")

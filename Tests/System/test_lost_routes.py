@@ -19,16 +19,12 @@ from harness.gateway import encode
 from harness.http2 import Connection, field
 from harness.namespaces import isolated
 from harness.servers import Cluster, free_port, until
+from torture.isolation import system
 
 #: From where members and servers call, and another address.
 HERE, CLIENT = "127.0.0.1", "127.0.0.2"
 MEMBERS = ["127.0.0.11", "127.0.0.12", "127.0.0.13"]
 own_network = isolated("unshare", "--map-root-user", "--net")
-
-
-def system(*words):
-    done = subprocess.run(words, capture_output=True, text=True)
-    assert done.returncode == 0, f"{' '.join(words)}: {done.stderr}"
 
 
 def prepare():

@@ -1,7 +1,6 @@
 import AdminAPI
 import CommandSupport
 import Coordination
-import Glibc
 import NIOCore
 import NIOPosix
 import Runtime

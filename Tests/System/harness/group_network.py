@@ -4,12 +4,7 @@ import subprocess
 import time
 from collections.abc import Callable
 
-from .report import expect
-
-
-def system(*words: str) -> None:
-    done = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
-    expect(done.returncode == 0, f"{' '.join(words)}: {done.stdout}")
+from torture.isolation import system
 
 
 class Network:

@@ -40,11 +40,6 @@ def newest_built(name: str, scratch: str = ".build") -> str | None:
     return max(built, key=os.path.getmtime) if built else None
 
 
-def in_venv(name):
-    path = os.path.join(VENV, "bin", name)
-    return path if os.path.exists(path) else None
-
-
 def etcd_34():
     """Debian's etcd."""
     return shutil.which("etcd", path="/usr/bin:/usr/local/bin")

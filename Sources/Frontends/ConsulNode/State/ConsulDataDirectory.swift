@@ -1,7 +1,6 @@
 import ConsulWire
 import Coordination
 import FileAccess
-import Glibc
 import TextForms
 
 /// Reads the services and checks that applications had registered with HashiCorp's agent, which keeps one JSON file for

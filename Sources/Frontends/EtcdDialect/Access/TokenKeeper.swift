@@ -1,6 +1,5 @@
 import Coordination
 import Endpoints
-import Glibc
 import NIOCore
 import Synchronization
 

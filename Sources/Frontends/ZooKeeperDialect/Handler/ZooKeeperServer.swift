@@ -1,6 +1,5 @@
 import Coordination
 import Endpoints
-import Glibc
 import Listening
 import NIOCore
 import NIOPosix

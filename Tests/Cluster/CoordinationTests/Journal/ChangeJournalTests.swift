@@ -33,11 +33,9 @@ import Testing
             ])
     }
 
-    @Test(
-        "a member that takes the envelope for an etcd user, as release 0.3 does, reaches the same state",
-        arguments: [false, true])
-    func olderMembers(authenticates: Bool) throws {
-        let (current, older) = (try JournaledStore(), try SpaceHarness())
+    @Test("an envelope does not get an etcd command past authentication", arguments: [false, true])
+    func envelopes(authenticates: Bool) throws {
+        let current = try JournaledStore()
         let root = Array("root".utf8)
         let setup: [UserCommand] = [
             .addUser(root, passwordHash: [1]), .addRole(root), .grantRole(root, to: root),
@@ -47,7 +45,6 @@ import Testing
             + (authenticates ? setup.map(\.command) : [])
         {
             try current.apply([EntryPayload.encode(command)])
-            _ = try older.apply(command)
         }
         #expect(try current.store.read { try UserReader($0).rules().areEnabled } == authenticates)
         let commands = [
@@ -56,15 +53,7 @@ import Testing
             TreeCommand.openSession(milliseconds: 100, password: [1]).command,
             CatalogCommand.key(.put([1], value: [2], flags: 0, .none), fence: nil).command,
         ].map { current.wrap($0, by: "ann") }
-        for payload in commands + [OriginEnvelope.list(of: commands)] {
-            try current.apply([payload])
-            let bytes = payload.bytes
-            _ = try older.apply(
-                Command(space: SpaceID(rawValue: bytes[0]), version: bytes[1], payload: Array(bytes[2...])))
-            #expect(
-                try current.store.read { try StoreDigest(of: $0) }
-                    == older.store.read { try StoreDigest(of: $0) })
-        }
+        for payload in commands + [OriginEnvelope.list(of: commands)] { try current.apply([payload]) }
         #expect(current.revision == (authenticates ? 2 : 3))
     }
 
