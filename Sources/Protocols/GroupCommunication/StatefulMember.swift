@@ -303,7 +303,8 @@ extension StatefulMember {
         }
         guard wish?.isWhole == false else { return }
         guard wish?.giver != nil else { return choose(&outputs) }
-        if wish?.arrived.onTick() == true { ask(&outputs) }
+        // The giver decides when a repeated request is worth a retransmission.
+        ask(&outputs)
     }
 }
 
