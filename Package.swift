@@ -77,6 +77,7 @@ let modules: [Module] = [
     Module("Replica", in: .cluster, layer: 2, part: .core, uses: "Automata Paxos"),
     Module("Coordination", in: .cluster, layer: 2, part: .core, uses: "Automata ProtobufWire ChubbyProtocol"),
     Module("Member", in: .cluster, layer: 3, part: .core, uses: "Automata Paxos Replica Coordination"),
+    Module("Lifecycle", in: .cluster, layer: 4, part: .core, uses: "Automata Replica Member"),
     Module("WriteAheadLog", in: .cluster, layer: 3, part: .core, uses: "Automata CLinux"),
     Module("LayeredStore", in: .cluster, layer: 3, part: .core, uses: "Coordination"),
     Module(
@@ -85,7 +86,7 @@ let modules: [Module] = [
         "Runtime", in: .cluster, layer: 5,
         uses: """
             Automata PeerLinks Paxos Replica Coordination Member WriteAheadLog LayeredStore LMDBStore CLinux
-            FileAccess TextForms NIOCore NIOPosix
+            Lifecycle FileAccess TextForms NIOCore NIOPosix
             """),
 
     Module("EtcdProtobuf", in: .frontends, layer: 4, uses: "SwiftProtobuf"),
@@ -274,7 +275,7 @@ let modules: [Module] = [
         uses: """
             AdminAPI Automata CJemalloc CLinux CResolver ChubbyDialect ChubbyProtocol CommandSupport
             ConsulAgent ConsulCLI ConsulDialect Coordination Endpoints EtcdDialect FileAccess GRPC HTTP
-            LMDBStore Listening Migration NIOCore NIOPosix Replica Runtime ScheduledBackups
+            LMDBStore Lifecycle Listening Migration NIOCore NIOPosix Runtime ScheduledBackups
             ServerConfiguration TLS TextForms WriteAheadLog ZooKeeperDialect
             """),
     Module(
@@ -305,6 +306,7 @@ let tests: [Module] = [
     Module(
         "GroupCommunicationTests", part: .core,
         uses: "GroupCommunication Multicast Paxos Automata Simulation"),
+    Module("LifecycleTests", part: .core, uses: "Lifecycle Member Replica Paxos Automata ModelChecking"),
     Module("LogicalTimeTests", part: .core, uses: "LogicalTime Automata"),
     Module("MemberTests", part: .core, uses: "Member Replica Paxos Coordination Automata Simulation"),
     Module("ModelCheckingTests", part: .core, uses: "ModelChecking Automata"),
@@ -362,7 +364,7 @@ let tests: [Module] = [
         uses: """
             Automata ProtobufWire TextForms ChubbyProtocol Paxos Replica Coordination Member Runtime HTTP GRPC
             DNS Endpoints EtcdProtobuf EtcdDialect ZooKeeperDialect ConsulDialect ChubbyDialect ConsulAgent
-            NIOCore NIOEmbedded NIOHTTP1 ConsulNode ConsulRPC MessagePack Serf Gossip
+            NIOCore NIOEmbedded NIOHTTP1 ConsulNode ConsulRPC MessagePack Serf Gossip Lifecycle
             """),
     Module("GRPCTestSupport", uses: "CNghttp2 NIOCore NIOPosix"),
     Module(
@@ -382,7 +384,7 @@ let tests: [Module] = [
         "RuntimeTests",
         uses: """
             Runtime Member Replica Paxos Automata Coordination PeerLinks WriteAheadLog LayeredStore LMDBStore
-            NIOCore NIOPosix
+            Lifecycle NIOCore NIOPosix
             """),
     Module(
         "ScheduledBackupsTests",

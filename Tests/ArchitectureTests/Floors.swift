@@ -16,7 +16,7 @@ struct Floors {
         /// Tests, and what only tests use.
         var isTest: Bool { folder == nil }
         /// Without I/O of its own, and the same in every host.
-        var isCore: Bool { level <= 2 || ["Member", "LayeredStore"].contains(name) }
+        var isCore: Bool { level <= 2 || ["Member", "Lifecycle", "LayeredStore"].contains(name) }
     }
 
     let all: [Floor]

@@ -92,6 +92,8 @@ enum MetaKey: UInt8 {
     case commandLink = 14
     /// See `LeaseHold`.
     case leaseHold = 15
+    /// See `Successions`.
+    case successions = 20
 
     var bytes: [UInt8] { [rawValue] }
 

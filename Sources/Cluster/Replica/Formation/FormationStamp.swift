@@ -2,14 +2,13 @@ import Automata
 
 /// When and how a cluster was formed, as the nonce of its formation records it.
 ///
-/// Members of every release store the nonce and send it in each handshake, so it tells the age of any peer's cluster.
-///
 ///     10 bits   marker
 ///      1 bit    deliberate
 ///     42 bits   Unix time in milliseconds
 ///     11 bits   random
 ///
-/// Releases before 0.5 drew all 64 bits at random. So does a machine whose clock is not set, because its times repeat.
+/// Releases before 0.5 drew all 64 bits at random. The times of a machine whose clock is not set repeat, so it draws a
+/// random time before `earliestMilliseconds`.
 package struct FormationStamp: Hashable, Sendable {
     private static let marker: UInt64 = 0x2d6
     /// 2025-01-01.
@@ -19,14 +18,11 @@ package struct FormationStamp: Hashable, Sendable {
     private static let deliberateBit: UInt64 = 1 << (timeBits + randomBits)
     private static let markerShift: UInt64 = timeBits + randomBits + 1
 
-    /// Whether an operator made the cluster from existing data, by a restore or with `--force-new-cluster`.
-    package let isDeliberate: Bool
-    /// The time and the random bits, which break ties.
+    /// The time and the random bits.
     private let order: UInt64
 
-    /// Nil for a nonce without a stamp.
+    /// Nil for a nonce without a time.
     package init?(nonce: UInt64) {
-        isDeliberate = nonce & Self.deliberateBit != 0
         order = nonce & (Self.deliberateBit - 1)
         guard nonce >> Self.markerShift == Self.marker, unixMilliseconds >= Self.earliestMilliseconds else {
             return nil
@@ -35,22 +31,25 @@ package struct FormationStamp: Hashable, Sendable {
 
     package var unixMilliseconds: Int64 { Int64(order >> Self.randomBits) }
 
-    package func isEarlier(than other: FormationStamp) -> Bool { order < other.order }
+    /// Whether an operator made the cluster from existing data, as by a restore. Nil if the nonce does not say.
+    package static func isDeliberate(nonce: UInt64) -> Bool? {
+        nonce >> markerShift == marker ? nonce & deliberateBit != 0 : nil
+    }
 
-    /// The nonce of a new formation. `random` must not be 0.
+    /// The nonce of a new formation.
     package static func nonce(unixMilliseconds: Int64, isDeliberate: Bool, random: UInt64) -> UInt64 {
-        guard unixMilliseconds >= earliestMilliseconds, unixMilliseconds >> timeBits == 0 else {
-            return random
-        }
-        let order: UInt64 = UInt64(unixMilliseconds) << randomBits | random & (1 << randomBits - 1)
+        let isClockSet: Bool = unixMilliseconds >= earliestMilliseconds && unixMilliseconds >> timeBits == 0
+        let time: UInt64 =
+            isClockSet ? UInt64(unixMilliseconds) : (random >> randomBits) % UInt64(earliestMilliseconds)
+        let order: UInt64 = time << randomBits | random & (1 << randomBits - 1)
         return marker << markerShift | (isDeliberate ? deliberateBit : 0) | order
     }
 
-    /// The nonce with a time that is later by `span`. A nonce without a stamp stays as it is.
+    /// The nonce with a time that is later by `span`. A nonce without a time stays as it is.
     static func advance(_ nonce: UInt64, by span: TimeSpan) -> UInt64 {
         guard let stamp = FormationStamp(nonce: nonce) else { return nonce }
         return self.nonce(
             unixMilliseconds: stamp.unixMilliseconds + Int64(span.nanoseconds / 1_000_000),
-            isDeliberate: stamp.isDeliberate, random: nonce)
+            isDeliberate: nonce & deliberateBit != 0, random: nonce)
     }
 }

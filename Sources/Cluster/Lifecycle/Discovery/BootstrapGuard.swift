@@ -4,7 +4,7 @@ import Automata
 ///
 /// The server's settings need not name anybody who remembers that cluster: it may have grown from this server alone.
 /// Its members keep dialing the server, though, so the server listens for longer than they pause between attempts.
-/// If a network partition hides them, `ClusterContact.supersedes` stops the second cluster later.
+/// If a network partition hides them, `Lifecycle` stops the second cluster later.
 package struct BootstrapGuard: Sendable {
     package enum Decision: Hashable, Sendable {
         case listen

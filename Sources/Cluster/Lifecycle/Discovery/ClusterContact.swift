@@ -1,10 +1,9 @@
 import Automata
-import Replica
 
 /// What a member of a running cluster says when it connects to an address at which it expects another member.
 ///
 /// A server that has lost its disk learns of its former cluster only in this way. Before it bootstraps, a contact
-/// makes it rejoin (`BootstrapGuard`). Afterward, a contact makes the second cluster stop (`supersedes`).
+/// makes it rejoin (`BootstrapGuard`).
 package struct ClusterContact: Hashable, Sendable {
     /// What a server's settings say about its place in a cluster.
     package struct Settings: Hashable, Sendable {
@@ -29,11 +28,6 @@ package struct ClusterContact: Hashable, Sendable {
             (self.clusterID, self.memberID, self.settings) = (clusterID, memberID, settings)
         }
     }
-
-    /// A stamp that is further in the future is a random nonce of an earlier release.
-    private static let clockToleranceMilliseconds: Int64 = 24 * 3_600_000
-    /// A peer's stamp that is further in the future shows that one of the two clocks was or is wrong.
-    private static let clockSkewMilliseconds: Int64 = 60_000
 
     package var clusterID: UInt64
     /// The nonce of the sender's formation.
@@ -60,32 +54,5 @@ package struct ClusterContact: Hashable, Sendable {
         guard let expected, expected.token == own.token else { return false }
         return expected.member != nil && expected.member == own.member
             || !expected.bootstrapList.isEmpty && expected.bootstrapList == own.bootstrapList
-    }
-
-    /// Whether the recipient belongs to a second cluster that was bootstrapped by accident, and must stop.
-    ///
-    /// Of two formations, only the later one can be superseded, and only if it began with empty directories. If the
-    /// clocks are evidently wrong, a cluster of one counts as the later one, because that is what a wiped server forms.
-    ///
-    /// - Parameters:
-    ///   - nonce: of the recipient's formation.
-    ///   - members: the current and the initial members of the recipient's cluster. One that runs on an older directory
-    ///     cannot learn that it was removed.
-    package func supersedes(
-        _ recipient: Recipient, formation nonce: UInt64, members: [ProcessID], unixMilliseconds now: Int64
-    ) -> Bool {
-        guard concerns(recipient), let own = FormationStamp(nonce: nonce), !own.isDeliberate,
-            own.unixMilliseconds <= now + Self.clockToleranceMilliseconds
-        else { return false }
-        // One of this cluster's own members has started on a directory from before the bootstrap. It is refused,
-        // and costs the cluster one vote, but one old disk must not stop the others.
-        guard !members.contains(sender) else { return false }
-        if let other = FormationStamp(nonce: formation), formation != nonce,
-            other.unixMilliseconds > now + Self.clockSkewMilliseconds,
-            members.allSatisfy({ $0 == recipient.memberID })
-        {
-            return true
-        }
-        return FormationStamp(nonce: formation)?.isEarlier(than: own) ?? true
     }
 }

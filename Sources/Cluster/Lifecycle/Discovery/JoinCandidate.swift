@@ -1,4 +1,5 @@
 import Automata
+import Member
 
 /// A server with an empty data directory that wants to become a member.
 package struct JoinCandidate: Hashable, Comparable, Sendable, CustomStringConvertible {

@@ -137,6 +137,8 @@ package struct BootstrapAgreement: Sendable {
     /// The addresses to ask.
     package var addresses: [String] { Set(listed + contacts.map(\.address)).sorted() }
 
+    func isListed(_ address: String) -> Bool { listed.contains(address) }
+
     /// Whether every listed address is known to lead to this server.
     package var listsOnlyItself: Bool { listed.allSatisfy { candidate(at: $0) == own.candidate } }
 

@@ -1,0 +1,29 @@
+/// How far a starting server has come. The host opens each listener when its stage is reached.
+package enum Readiness: Comparable, Hashable, Sendable {
+    /// The server asks its members whether the cluster has been replaced. Only the admin API responds.
+    case asking
+    /// The server has found a successor of its cluster, or has no quorum beside a cluster that has one.
+    case aside
+    /// A quota would miss the data in the store.
+    case measuring
+    /// ZooKeeper's ports are open, because they say that there is no leader.
+    case waitingForLeader
+    /// All ports are open.
+    case serving
+    /// The server has a leader and has caught up, so the next one may be restarted.
+    case ready
+}
+
+/// What a starting member has achieved.
+package struct StartProgress: Hashable, Sendable {
+    /// Whether all stored data counts for the quotas.
+    package var isMeasured: Bool
+    /// Whether there is a leader, and the member list has this member's client URLs.
+    package var isPublished: Bool
+    /// Whether the member has caught up, and has lost no vote.
+    package var canVote: Bool
+
+    package init(isMeasured: Bool = false, isPublished: Bool = false, canVote: Bool = false) {
+        (self.isMeasured, self.isPublished, self.canVote) = (isMeasured, isPublished, canVote)
+    }
+}
