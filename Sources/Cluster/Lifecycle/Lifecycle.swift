@@ -32,7 +32,7 @@ package struct Lifecycle: Hashable, Sendable {
 
     package enum Input: Hashable, Sendable {
         /// This server's own status, once its cluster is formed. The host repeats it at least once a second.
-        case observed(ServerStatus, leaderHeard: Instant?)
+        case observed(ServerStatus, leaderHeard: Instant?, isLeader: Bool)
         /// - Parameter isAuthentic: whether it came from an address that this server knows, or with a member's credentials.
         case heard(ServerStatus, address: String, isAuthentic: Bool)
         /// A question to that member has been answered, or has failed.
@@ -62,6 +62,7 @@ package struct Lifecycle: Hashable, Sendable {
     private let startedAt: Instant
     private var own: ServerStatus?
     private var leaderHeard: Instant?
+    private var isLeader: Bool = false
     /// When the server last had a quorum, or else when it started.
     private var quorumSeenAt: Instant
     private var askedMembers: [ProcessID] = []
@@ -82,8 +83,8 @@ package struct Lifecycle: Hashable, Sendable {
         guard exit == nil else { return }
         rivals.removeAll { $0.lastHeard + Self.memory < now }
         switch input {
-        case .observed(let status, let heard):
-            (own, leaderHeard) = (status, heard)
+        case .observed(let status, let heard, let leads):
+            (own, leaderHeard, isLeader) = (status, heard, leads)
             if status.hasQuorum { quorumSeenAt = now }
         case .heard(let status, let address, let isAuthentic):
             onStatus(status, from: address, isAuthentic: isAuthentic, at: now)
@@ -104,9 +105,10 @@ package struct Lifecycle: Hashable, Sendable {
         guard var status: ServerStatus = own else { return nil }
         status.servesClients = readiness >= .serving
         // A process that was suspended believes in its leader for a moment. Only a leader that is still heard long after
-        // the first contact shows that the quorum is alive.
+        // the first contact shows that the quorum is alive. A member that has not caught up may list former members.
+        let isCurrent: Bool = status.hasQuorum && readiness == .ready
         status.confirmedAgainst = rivals.filter { (rival: Rival) in
-            status.hasQuorum && rival.firstHeard + settings.electionTimeout * 2 < leaderHeard ?? .zero
+            isCurrent && rival.firstHeard + settings.electionTimeout * 2 < leaderHeard ?? .zero
         }.map(\.status.cluster.formation)
         if case .replaced(let replacement) = exit { status.replacement = replacement }
         return status
@@ -160,8 +162,8 @@ package struct Lifecycle: Hashable, Sendable {
             if rival.status.cluster.succeeds(own.cluster) {
                 return .replaced(Replacement(.recovery, evidence: evidence))
             }
-            // Without a quorum, the server's own member list may be out of date.
-            if own.hasQuorum, rival.status.confirmedAgainst.contains(own.cluster.formation),
+            // A follower's member list may be out of date.
+            if isLeader, rival.status.confirmedAgainst.contains(own.cluster.formation),
                 own.isAccident(beside: rival.status)
             {
                 return .replaced(Replacement(.accident, evidence: evidence))

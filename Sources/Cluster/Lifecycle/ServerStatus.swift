@@ -24,9 +24,10 @@ package struct ServerStatus: Hashable, Sendable {
         (self.cluster, self.server, self.members) = (cluster, server, members)
     }
 
-    /// The server's name or ID for messages.
+    /// The server's name or ID for messages. Any process can send a name, so it is shortened and has no control characters.
     package var label: String {
-        server.name.isEmpty ? String(server.id.rawValue, radix: 16) : "\"\(server.name)\""
+        let name = String(String.UnicodeScalarView(server.name.unicodeScalars.filter { $0.value >= 0x20 }.prefix(64)))
+        return name.isEmpty ? String(server.id.rawValue, radix: 16) : "\"\(name)\""
     }
 
     /// Whether clients could take the two clusters for one. A common address does not show that, because it may have

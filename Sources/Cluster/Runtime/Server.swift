@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import NIOCore
 import NIOPosix
 import Paxos
@@ -23,6 +24,8 @@ import WriteAheadLog
 ///     leave thread     `synod leave` on this machine                   (`LeaveSocket`)
 ///     event loops      the peers' connections                          (`PeerNetwork`)
 package final class Server: CoordinationService, @unchecked Sendable {
+    typealias StoreOpener = @Sendable (_ path: String) throws -> any ServerStore
+
     package let options: ServerOptions
     /// Whether the data directory belonged to this member before this start.
     let isRestart: Bool
@@ -34,7 +37,8 @@ package final class Server: CoordinationService, @unchecked Sendable {
     private let feed: WatchFeed
     private let board = StatusBoard()
     private let instruments: Instruments
-    private let network: PeerNetwork
+    let network: PeerNetwork
+    let lifecycle: LifecycleHost
     private let importer: CheckpointImporter
     private let exporter: CheckpointExporter
     private let keeper: StoreMaintenance
@@ -58,18 +62,21 @@ package final class Server: CoordinationService, @unchecked Sendable {
 
     /// Recovers from the data directory, listens for peers and takes part. Blocks until the server serves;
     /// a leader need not be known by then. Throws `ServerError`.
-    package static func start(_ options: ServerOptions) throws -> Server {
-        try start(options) { path in try openLMDBStore(path, options) }
+    ///
+    /// - Parameter wait: With it, a damaged store is repaired, which may mean waiting for another member. It waits for up to
+    ///   that many milliseconds, and returns false to cancel the start. The caller must follow `ExitReason.sequel`.
+    package static func start(_ options: ServerOptions, wait: (@Sendable (Int) -> Bool)? = nil) throws -> Server {
+        try start(options, wait: wait, openStore: { path in try openLMDBStore(path, options) })
     }
 
     /// Tests bring stores that fail on purpose.
-    static func start(
-        _ options: ServerOptions, openStore: @escaping @Sendable (String) throws -> any ServerStore
-    ) throws -> Server {
+    static func start(_ options: ServerOptions, wait: StoreRepair.Wait? = nil, openStore: @escaping StoreOpener) throws -> Server {
+        var options: ServerOptions = options
+        options.canRestart = wait != nil
         let ownLoops =
             options.peerEventLoops == nil ? MultiThreadedEventLoopGroup(numberOfThreads: 1) : nil
         do {
-            return try Server(options, openStore, ownLoops)
+            return try Server(options, openStore, wait, ownLoops)
         } catch {
             try? ownLoops?.syncShutdownGracefully()
             throw serverError(error)
@@ -104,83 +111,30 @@ package final class Server: CoordinationService, @unchecked Sendable {
     }
 
     private init(
-        _ options: ServerOptions, _ openStore: @escaping @Sendable (String) throws -> any ServerStore,
+        _ options: ServerOptions, _ openStore: @escaping StoreOpener, _ wait: StoreRepair.Wait?,
         _ ownLoops: MultiThreadedEventLoopGroup?
     ) throws {
-        self.options = options
+        (self.options, self.ownLoops) = (options, ownLoops)
         instruments = Instruments(options.families, prefixQuotas: options.prefixQuotas)
-        self.ownLoops = ownLoops
         let report = Reporter(from: options.logThreshold, log: options.log)
-        let listenURLs = try options.listenPeerURLs.map { try PeerURL($0) }
-        if options.peerEncryption == nil, let url = listenURLs.first(where: \.isSecure) {
-            throw ServerError(
-                .badOptions,
-                "cannot listen for peers on \(url): https needs a peer certificate (see --peer-cert-file)")
-        }
-        let repairs: Bool = options.waitDuringStoreRepair != nil
-        if repairs, !options.forcesNewCluster { OutvotedStore.saveBackupIfMarked(options, report) }
-        let directory = try DataDirectory.open(
-            options.dataDirectory,
-            correcting: repairs ? [DataDirectory.identityName, FirstMembers.fileName] : [])
-        for file in directory.correctedFiles {
-            report(
-                .warning, "corrected a damaged byte in \(file, as: "file") from its checksum. Check the disk")
-        }
-        integrityMetrics.repairs.add(directory.correctedFiles.count)
-        self.directory = directory
-        isRestart = directory.identity != nil
-        let duplicate = try DuplicateMemberStop(directory, forcesNewCluster: options.forcesNewCluster)
-        departure = try MemberDeparture(directory, report: report, left: options.left)
-        let logDirectory = options.logDirectory ?? directory.path(of: "log")
-        let found = try DirectoryInventory(directory, logDirectory: logDirectory)
-        try found.judge()
-        ScratchStore.remove(from: directory.path)
-        let loop = (options.peerEventLoops ?? ownLoops!).next()
-        let first = try directory.read(FirstMembers.fileName).map {
-            try FirstMembers(decoding: $0, path: directory.path(of: FirstMembers.fileName))
-        }
-        identity = try Identity.settled(options, owner: directory.identity, first: first) {
-            try Joining.wait(options, seconds: 30)
-        }
-        report.names.use(identity.members)
-        for notice in identity.notices { report(.warning, LogLine(notice)) }
-        if directory.identity == nil || (first == nil && identity.notices.isEmpty) {
-            // Before the directory belongs to anybody, so that one that does always says what it was told.
-            let first = FirstMembers(isJoining: identity.isJoining, members: identity.members)
-            try directory.replace(FirstMembers.fileName, with: first.encoded())
-        }
-        var ownFormation = try Server.claim(directory, identity, found)
+        let loop: any EventLoop = (options.peerEventLoops ?? ownLoops!).next()
+        let listenURLs: [PeerURL] = try Self.listenURLs(options)
 
-        let keys = DialbackKeys(in: directory)
-        let folders = try StoreFolders(directory, toleratesDamage: repairs, openStore: openStore)
-        let repair: StoreRepair = StoreRepair(
-            options: options, identity: identity, directory: directory, folders: folders,
-            fetcher: CheckpointFetcher(
-                options: options, identity: identity, formation: ownFormation, keys: keys, folders: folders,
-                loop: loop,
-                instruments: instruments, report: report),
+        let claimed = try ClaimedDirectory(options, report)
+        (directory, identity, isRestart) = (claimed.directory, claimed.identity, claimed.isRestart)
+        integrityMetrics.repairs.add(directory.correctedFiles.count)
+        let storage = try MemberStorage(
+            claimed, options, openStore: openStore, wait: wait, loop: loop, instruments: instruments,
             metrics: integrityMetrics, report: report)
-        func recover(_ identity: Identity, acceptsLoss: Bool = false) throws -> HostRecovery {
-            try repair.recovering {
-                try HostRecovery(
-                    options: options, identity: identity, directory: directory, logDirectory: logDirectory,
-                    folders: folders, ownFormation: ownFormation, acceptsLoss: acceptsLoss, report: report,
-                    marksOlderStore: true)
-            }
-        }
-        var droppedMembers: [Identity.Member] = []
-        if try SoleSurvivor.isWanted(options.forcesNewCluster, in: directory, ownFormation) {
-            droppedMembers = KnownPeers.read(from: directory, identity)
-            ownFormation = try SoleSurvivor.beginAnew(
-                from: try recover(identity, acceptsLoss: true), in: directory, ownFormation,
-                jump: options.revisionJump, report)
-        }
-        let secondCluster = try SecondClusterStop(
-            options, identity: identity, directory: directory, formation: ownFormation)
-        let recovery = try recover(identity)
-        let replayMarker = ReplayMarker(recovery, in: directory, report)
+        let (recovery, folders): (HostRecovery, StoreFolders) = (storage.recovery, storage.folders)
         store = recovery.store
         feed = WatchFeed(revision: recovery.member.applier.ledger.revision)
+        departure = MemberDeparture(directory, control: options.control, report: report)
+        lifecycle = LifecycleHost(
+            options, own: identity.memberID,
+            settings: Lifecycle.Settings(
+                electionTimeout: options.electionTimeout, isRestart: storage.formation.known != nil,
+                hasStandby: recovery.member.applier.ledger.migration.standby != nil), board: board)
 
         let inbox = inbox
         importer = CheckpointImporter(stores: folders, families: options.families, report: report) {
@@ -189,17 +143,15 @@ package final class Server: CoordinationService, @unchecked Sendable {
         let times = LinkTimes(electionTimeout: options.electionTimeout)
         exporter = CheckpointExporter(
             store: store, families: options.families, loop: loop, clusterID: identity.clusterID,
-            own: identity.memberID,
-            formation: ownFormation, keys: keys, times: times, encryption: options.peerEncryption,
-            instruments: instruments, report: report
+            own: identity.memberID, formation: storage.formation, keys: storage.keys, times: times,
+            encryption: options.peerEncryption, instruments: instruments, report: report
         ) { inbox.send($0) }
         network = PeerNetwork(
-            clusterID: identity.clusterID, own: identity.memberID, formation: ownFormation, loop: loop,
+            clusterID: identity.clusterID, own: identity.memberID, formation: storage.formation, loop: loop,
             frameLimit: 2 * options.limits.commandBytes, times: times, encryption: options.peerEncryption,
-            host: inbox,
-            checkpoints: importer, instruments: instruments, commands: CommandVersions(of: options.families),
-            hints: AddressHints(members: options.initialCluster), keys: keys,
-            report: report)
+            host: inbox, checkpoints: importer, instruments: instruments,
+            commands: CommandVersions(of: options.families), hints: AddressHints(members: options.initialCluster),
+            keys: storage.keys, report: report)
         keeper = StoreMaintenance(
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families,
             history: options.historyRetention)
@@ -207,64 +159,55 @@ package final class Server: CoordinationService, @unchecked Sendable {
         logThread = LogThread(
             log: recovery.log, markers: recovery.markers, host: inbox, network: network,
             instruments: instruments)
-        if recovery.beginsLogRepair { instruments.logRepair.begin() }
-        instruments.logRepair.hasLostVotes.store(recovery.member.replica.isRepairingLog, ordering: .relaxed)
         scrubber = StoreScrubber(
-            store: store, interval: options.scrubInterval,
-            peers: KnownPeers(directory, own: identity.memberID),
+            store: store, interval: options.scrubInterval, peers: KnownPeers(directory, own: identity.memberID),
             board: board, host: inbox,
-            deletions: DeletionMonitor(logDirectory: logDirectory) { folders.requiredPaths },
+            deletions: DeletionMonitor(logDirectory: claimed.logDirectory) { folders.requiredPaths },
             metrics: integrityMetrics, health: instruments.health,
-            directories: (directory.path, logDirectory), report: report)
-        network.exporter = exporter
-        network.ownName = options.name
-        // Only a process that restarts to repair its store can restart for this.
-        if repairs, !identity.isJoining, first?.origin == nil {
-            network.restartToJoin = { try RecoveryOrder.give(joining: [$0.description], to: options) }
+            directories: (directory.path, claimed.logDirectory), report: report)
+
+        try listen(on: listenURLs, storage, isRestored: claimed.isRestored)
+        startThreads(recovery, storage.formation, isRestored: claimed.isRestored, report)
+    }
+
+    private static func listenURLs(_ options: ServerOptions) throws -> [PeerURL] {
+        let urls: [PeerURL] = try options.listenPeerURLs.map { try PeerURL($0) }
+        if options.peerEncryption == nil, let url: PeerURL = urls.first(where: \.isSecure) {
+            throw ServerError(
+                .badOptions,
+                "cannot listen for peers on \(url): https needs a peer certificate (see --peer-cert-file)")
         }
-        network.datacenterHash = options.datacenterHash
-        network.locator = PeerLocator(options, own: identity.memberID, board: board, duplicate: duplicate)
+        return urls
+    }
+
+    private func listen(on urls: [PeerURL], _ storage: MemberStorage, isRestored: Bool) throws {
+        (network.exporter, network.lifecycle) = (exporter, lifecycle)
+        (network.ownName, network.datacenterHash) = (options.name, options.datacenterHash)
+        if options.canRestart, !identity.isJoining, !isRestored {
+            network.restartToJoin = { [options] in try Rejoining.order(joining: [$0.description], for: options) }
+        }
+        network.locator = PeerLocator(options, own: identity.memberID, board: board)
         network.admission = MemberAdmission(
-            options, identity: identity, droppedMembers: droppedMembers, secondCluster: secondCluster,
-            board: board, report: report)
+            options, identity: identity, droppedMembers: storage.droppedMembers, board: board,
+            report: network.report)
         network.authenticator = options.peerAccess.map { PeerAuthenticator($0, server: self) }
         do {
             try network.listen(
-                on: listenURLs, limit: options.peerConnectionLimit, sharing: options.peerPortSharing,
+                on: urls, limit: options.peerConnectionLimit, sharing: options.peerPortSharing,
                 reusesPort: options.reusesPeerPort)
         } catch {
             network.close()
-            recovery.log.close()
+            storage.recovery.log.close()
             directory.close()
             throw error
         }
-        startThreads(recovery, replayMarker, ownFormation, isRestored: first?.origin != nil, report)
-        network.locator?.start(in: network)
-        report(
-            .info,
-            "\(member: identity.memberID, as: "local-member-id") of cluster "
-                + "\(hex(identity.clusterID), as: "cluster-id") recovered up to "
-                + "\(recovery.member.applier.applied, as: "applied") and listens for peers on "
-                + "\(network.addresses.map(shown).joined(separator: ", "), as: "address")")
-    }
-
-    /// Makes the directory this member's and names its disk, before anybody is told of either.
-    private static func claim(
-        _ directory: DataDirectory, _ identity: Identity, _ found: DirectoryInventory
-    ) throws -> OwnFormation {
-        let disk = UInt64.random(in: 1 ... .max)
-        try directory.claim(
-            .init(clusterID: identity.clusterID, memberID: identity.memberID.rawValue, disk: disk))
-        if !found.hasTakenPartUnnamed, directory.identity?.isOfFirstFormat == true {
-            try directory.name(disk: disk)
-        }
-        return OwnFormation(recordedIn: directory, found)
     }
 
     private func startThreads(
-        _ recovery: HostRecovery, _ replayMarker: ReplayMarker?, _ ownFormation: OwnFormation,
-        isRestored: Bool, _ report: Reporter
+        _ recovery: HostRecovery, _ ownFormation: OwnFormation, isRestored: Bool, _ report: Reporter
     ) {
+        if recovery.beginsLogRepair { instruments.logRepair.begin() }
+        instruments.logRepair.hasLostVotes.store(recovery.member.replica.isRepairingLog, ordering: .relaxed)
         var founding = Founding.Settings(
             process: identity.memberID, disk: ownFormation.disk ?? DiskID(0),
             members: identity.members.filter { !$0.isLearner }.map(\.id),
@@ -284,7 +227,7 @@ package final class Server: CoordinationService, @unchecked Sendable {
                 checkpointExporter: exporter, applyThread: applyThread, member: recovery.member,
                 segments: recovery.segments, directory: directory, ownFormation: ownFormation,
                 founding: Founding(settings: founding, formation: ownFormation.known), report: report))
-        host.value.replayMarker = replayMarker
+        host.value.replayMarker = ReplayMarker(recovery, in: directory, report)
         host.value.departure = departure
         let log = UnsafeTransfer(logThread)
         let keeper = keeper
@@ -308,6 +251,13 @@ package final class Server: CoordinationService, @unchecked Sendable {
             }
             return (socket, thread)
         }
+        network.locator?.start(in: network)
+        report(
+            .info,
+            "\(member: identity.memberID, as: "local-member-id") of cluster "
+                + "\(hex(identity.clusterID), as: "cluster-id") recovered up to "
+                + "\(recovery.member.applier.applied, as: "applied") and listens for peers on "
+                + "\(network.addresses.map(shown).joined(separator: ", "), as: "address")")
     }
 
     /// Removes this member from its cluster, or throws a `ServerError` that says why it stays. Not for event loops.
@@ -324,9 +274,6 @@ package final class Server: CoordinationService, @unchecked Sendable {
     {
         try await network.relay(request, to: member, within: time)
     }
-
-    /// A running member of a separate cluster with the same ID, such as one that a recovery has dropped.
-    package var separatePeer: ProcessID? { network.recentSeparatePeer }
 
     /// The release that another member reported when it last connected.
     package func release(of member: ProcessID) -> Release? { network.release(of: member) }
@@ -388,7 +335,7 @@ package final class Server: CoordinationService, @unchecked Sendable {
         logThread.stop()
         logDedicated?.join()
         logThread.takeDownBells()
-        network.admission?.secondCluster.finish()
+        lifecycle.exchange.stop()
         network.close()
         feed.mailbox.send(.stop)
         hubThread?.join()
@@ -408,14 +355,8 @@ package final class Server: CoordinationService, @unchecked Sendable {
         store.checksumDamage != nil || OutvotedStore.read(from: directory) != nil
     }
 
-    /// Whether the member has stopped to take a new disk ID, with which the next start continues.
-    package var hasNewDiskID: Bool { board.current.needsRestart }
-
     /// How the cluster was formed, once that is known.
     var formation: Formation? { network.formation.known }
-
-    /// Differs for each bootstrap, restore and forced cluster. It is nil until the cluster has formed.
-    package var formationNonce: UInt64? { formation?.nonce }
 
     /// The addresses that peers can connect to, with the real port where 0 was asked for.
     package var peerAddresses: [SocketAddress] { network.addresses }
@@ -498,6 +439,7 @@ package final class Server: CoordinationService, @unchecked Sendable {
         metrics += integrityMetrics.readings
         metrics += instruments.comparisons.readings
         metrics += QuorumHealth(status).metrics
+        metrics += conflictMetrics
         metrics += options.processMetrics()
         if options.historyRetention != nil { metrics += (try? read(HistoryMetrics.readings)) ?? [] }
         metrics += [

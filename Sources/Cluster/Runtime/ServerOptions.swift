@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import NIOCore
 import WriteAheadLog
@@ -24,8 +25,7 @@ package struct ServerOptions: Sendable {
     package enum ClusterState: Hashable, Sendable {
         /// The members of `initialCluster` form the cluster.
         case new
-        /// The cluster exists and has taken this member in, or does so within half a minute of the start; it is asked who
-        /// the member is before anything else.
+        /// The cluster exists. `ClusterSearch` asks it who the member is before anything else.
         case existing
     }
 
@@ -52,16 +52,12 @@ package struct ServerOptions: Sendable {
     /// Clusters with different tokens have different ids even when their addresses are the same.
     package var clusterToken = "etcd-cluster"
     package var clusterState = ClusterState.new
-    /// What `Joining.look` has found for a member that joins; nil where the server is to look itself.
-    package var place: Joining.Place? = nil
+    /// What `ClusterSearch` has found for a member that joins.
+    var place: Discovery.Place? = nil
     /// If set, `ClusterSearch` completes these options before the server starts.
     package var join: JoinOptions? = nil
     /// Consul's datacenter. Servers that name different ones refuse each other's join requests.
     package var joinDatacenter: String? = nil
-    /// Peer URLs that an operator has added to `join` since the start. `ClusterSearch` asks for them in each round.
-    package var addedJoinURLs: @Sendable () -> [String] = { [] }
-    /// Called once, on any thread, when the member has left its cluster by `synod leave`. `stop` must follow.
-    package var left: @Sendable () -> Void = {}
 
     package var heartbeatInterval = TimeSpan.milliseconds(100)
     package var electionTimeout = TimeSpan.milliseconds(1000)
@@ -79,13 +75,10 @@ package struct ServerOptions: Sendable {
     package var comparesAtStart = false
     /// The time in which the whole store is read from the disk and verified. Nil turns the scrub off.
     package var scrubInterval: TimeSpan? = .seconds(3600)
-    /// If set, `Server.start` repairs a damaged store instead of throwing, which may mean waiting for another
-    /// member. The closure waits for up to that many milliseconds, and returns false to cancel the start.
-    package var waitDuringStoreRepair: (@Sendable (_ milliseconds: Int) -> Bool)? = nil
+    /// Whether the process restarts the server to repair its store or to rejoin. `Server.start` sets it.
+    var canRestart: Bool = false
     /// Makes a cluster of this member alone, with the data that it has: the others are lost for good.
     package var forcesNewCluster = false
-    /// A `RecoveryOrder` has set `forcesNewCluster`, and the operator has not.
-    var isForcedByRecovery: Bool = false
     /// What a restore or a forced cluster does to the revision. One that follows the clock gets its time later.
     package var revisionJump: RevisionJump? = nil
     /// Whether the settings take the initial members from DNS, which is asked only while the data directory is empty.
@@ -138,8 +131,6 @@ package struct ServerOptions: Sendable {
     package var peerAccess: PeerAccessPolicy? = nil
     /// The peer port also accepts plaintext, while TLS is being turned on.
     package var isInTLSTransition: Bool = false
-    /// Peer URLs at which a client agent has said that it runs. A bootstrap does not wait for a server there.
-    package var clientAgentURLs: @Sendable () -> [String] = { [] }
     /// Nil accepts any number of connections on the peer port.
     package var peerConnectionLimit: PeerConnectionLimit? = nil
     /// Sets `SO_REUSEPORT` on the peer port.
@@ -151,9 +142,6 @@ package struct ServerOptions: Sendable {
     package var logThreshold = LogThreshold(.info)
     /// Takes one line; called on any thread.
     package var log: @Sendable (LogRecord) -> Void = { _ in }
-    /// Called once, on any thread, when the server cannot go on (a disk that fails, a command from a later
-    /// version). Clients are answered `.stopped` from then on; `stop` must still be called.
-    package var failed: @Sendable (String) -> Void = { _ in }
 
     package init(dataDirectory: String) { self.dataDirectory = dataDirectory }
 }

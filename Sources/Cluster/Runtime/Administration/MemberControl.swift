@@ -1,7 +1,9 @@
 import Coordination
+import Glibc
+import Lifecycle
 import Synchronization
 
-/// What the process changes in a running server. The replica thread takes it over at its next beat. Any thread.
+/// What a running server and its process share. The replica thread takes changes over at its next beat. Any thread.
 package final class MemberControl: Sendable {
     struct Quotas: Sendable {
         let apis: [SpaceID: Int]
@@ -15,6 +17,8 @@ package final class MemberControl: Sendable {
         var areQuotasPending: Bool = false
         var isRecovering: Bool = false
         var logPosition: LogPosition?
+        var exitReason: ExitReason?
+        var exitSignal: Int32?
     }
 
     let state = Mutex(State())
@@ -27,8 +31,19 @@ package final class MemberControl: Sendable {
     /// Nil while the member knows a leader.
     package var logPosition: LogPosition? { state.withLock { $0.logPosition } }
 
-    /// Whether the server stops to carry out a `RecoveryOrder` at its next start.
-    package var isRecovering: Bool { state.withLock { $0.isRecovering } }
+    /// The first reason for which the server must stop. `Server.stop` has yet to be called.
+    package var exitReason: ExitReason? { state.withLock { $0.exitReason } }
+
+    /// The process gets this signal when `exitReason` is set.
+    package func signalExit(with signal: Int32) { state.withLock { $0.exitSignal = signal } }
+
+    func requestExit(_ reason: ExitReason) {
+        state.withLock { (state: inout State) in
+            guard state.exitReason == nil else { return }
+            state.exitReason = reason
+            if let signal: Int32 = state.exitSignal { kill(getpid(), signal) }
+        }
+    }
 
     package func setQuotas(apis: [SpaceID: Int], prefixes: [PrefixQuota]) {
         state.withLock {

@@ -20,7 +20,7 @@ extension ReplicaThread {
     func onOutvoted() {
         guard !isStopped else { return }
         let cause: String = "this member's store differs from the majority's. Check its disk and memory"
-        guard options.waitDuringStoreRepair != nil else {
+        guard options.canRestart else {
             return onFailure("\(cause), and start the member with an empty data directory")
         }
         do {

@@ -9,6 +9,7 @@ import WriteAheadLog
 /// ```
 ///   the log's end     ─► store       what was accepted counts, also where it is not known to be chosen: some client may
 ///                                    have been told
+///   the succession    ─► store       only for `synod admin recover`; see `Successions`
 ///   a new formation   ─► identity    former members are strangers from here on, should one come back
 ///   the one member    ─► store
 ///   a mark            ─► directory   the next start that asks for it finds it done
@@ -16,26 +17,12 @@ import WriteAheadLog
 ///
 /// A process may be killed at any of these steps: the next one that is asked takes all of them again.
 enum SoleSurvivor {
-    static let mark = "new-cluster-was-forced"
-
-    /// Whether it is still to be done. An operator who leaves the flag where it is would otherwise throw out, at some later
-    /// start, the members that have come since. Where the member has taken part in nothing yet there is nothing to be done.
-    static func isWanted(
-        _ isAsked: Bool, in directory: DataDirectory, _ own: OwnFormation
-    ) throws -> Bool {
-        guard isAsked else {
-            try directory.remove(mark)
-            return false
-        }
-        guard try directory.read(mark) == nil else { return false }
-        if own.known == nil { try directory.replace(mark, with: Array("at the first start\n".utf8)) }
-        return own.known != nil
-    }
-
     /// Returns how the cluster of one began. What was recovered is closed then.
+    ///
+    /// - Parameter formerMembers: nil unless the new cluster is declared the successor of the old one.
     static func beginAnew(
-        from recovery: HostRecovery, in directory: DataDirectory, _ own: OwnFormation, jump: RevisionJump?,
-        _ report: Reporter
+        from recovery: HostRecovery, in directory: DataDirectory, _ own: OwnFormation,
+        succeeding formerMembers: [Identity.Member]?, jump: RevisionJump?, _ report: Reporter
     ) throws -> OwnFormation {
         defer {
             recovery.log.close()
@@ -53,10 +40,17 @@ enum SoleSurvivor {
         let remaining: [Entry] = recovery.member.replica.readableEntries(
             after: recovery.member.applier.applied)
         try apply(remaining, by: recovery.member, to: store)
-        try store.synchronize()
 
         let formation = Formation(
             nonce: FormationStamp.newNonce(isDeliberate: true), founders: [.init(me, disk)])
+        if let formerMembers, let predecessor: UInt64 = own.known?.nonce {
+            let members: [Successions.FormerMember] = formerMembers.flatMap { (member: Identity.Member) in
+                member.peerURLs.map { Successions.FormerMember(id: member.id.rawValue, peerURL: $0) }
+            }
+            let entry = Successions.Entry(successor: formation.nonce, predecessor: predecessor, members: members)
+            try store.write { try Successions.add(entry, in: $0) }
+        }
+        try store.synchronize()
         try directory.formAnew(DataDirectory.Formation(formation))
 
         // The former members could not follow a jump, so it comes after they have become strangers.
@@ -89,7 +83,8 @@ enum SoleSurvivor {
                 "the WAL is damaged, and the new cluster lacks the writes in its unreadable records. Check your data"
             )
         }
-        try directory.replace(mark, with: Array("\(hex(formation.nonce))\n".utf8))
+        try LifecycleFiles.removeMarks(from: directory)
+        try LifecycleFiles.recordForcing(hex(formation.nonce), in: directory)
         report(
             .warning,
             """

@@ -1,4 +1,5 @@
 import Automata
+import Lifecycle
 import Member
 import WriteAheadLog
 
@@ -23,10 +24,9 @@ struct Identity: Hashable, Sendable {
     ///
     /// - Parameter first: what the directory says about its first start; nil where an earlier version made it.
     static func settled(
-        _ options: ServerOptions, owner: DataDirectory.Identity?, first: FirstMembers?,
-        findPlace: () throws -> Joining.Place
+        _ options: ServerOptions, owner: DataDirectory.Identity?, first: FirstMembers?
     ) throws -> Identity {
-        guard let owner else { return try Identity(options, owner: nil, findPlace: findPlace) }
+        guard let owner else { return try Identity(options, owner: nil) }
         if owner.formation == nil { try first?.checkRestoredAlone(against: options) }
         let told = try? Identity(options, owner: owner, origin: first?.origin)
         var identity = Identity(
@@ -106,12 +106,7 @@ struct Identity: Hashable, Sendable {
     /// - Parameter origin: of a cluster that begins with a backup. It is part of the cluster's id, so that neither a
     ///   member that begins with nothing or another backup nor one of the cluster that the backup is of is ever taken
     ///   for one of its own.
-    init(
-        _ options: ServerOptions, owner: DataDirectory.Identity?, origin: UInt64? = nil,
-        findPlace: () throws -> Joining.Place = {
-            throw ServerError(.failed, "there is no member to ask for the member list")
-        }
-    ) throws {
+    init(_ options: ServerOptions, owner: DataDirectory.Identity?, origin: UInt64? = nil) throws {
         let members = try Identity.members(options)
         let named = members.filter { $0.name == options.name }
         guard let own = named.first else {
@@ -133,7 +128,9 @@ struct Identity: Hashable, Sendable {
         }
         isJoining = options.clusterState == .existing
         if isJoining, owner == nil {
-            let place = try options.place ?? findPlace()
+            guard let place: Discovery.Place = options.place else {
+                throw ServerError(.failed, "there is no member to ask for the member list")
+            }
             (clusterID, memberID, self.members) = (place.clusterID, place.own, place.members)
             return
         }

@@ -1,4 +1,5 @@
 import Glibc
+import Lifecycle
 import Member
 import NIOCore
 import NIOPosix

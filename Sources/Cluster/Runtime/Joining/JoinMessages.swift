@@ -1,4 +1,5 @@
 import Automata
+import Lifecycle
 import Member
 
 /// Follows a greeting with the purpose `join`, and is answered by one `JoinAnswer`.
@@ -78,7 +79,7 @@ enum JoinAnswer: Hashable, Sendable {
 }
 
 extension [UInt8] {
-    fileprivate mutating func append(urls: [String]) {
+    mutating func append(urls: [String]) {
         appendLittleEndian(UInt32(urls.count))
         for url in urls { appendCounted(Array(url.utf8)) }
     }
@@ -103,13 +104,13 @@ extension [UInt8] {
 
 extension PeerBodyReader {
     /// The text ends up in the server log, so it must not contain control characters.
-    fileprivate mutating func line() throws -> String {
+    mutating func line() throws -> String {
         let bytes: [UInt8] = try counted()
         guard bytes.allSatisfy({ $0 >= 0x20 }) else { throw PeerProtocolError.malformed }
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    fileprivate mutating func urls() throws -> [String] {
+    mutating func urls() throws -> [String] {
         var urls: [String] = []
         for _ in 0..<(try littleEndian(UInt32.self)) {
             guard let url = try? PeerURL(try line()) else { throw PeerProtocolError.malformed }

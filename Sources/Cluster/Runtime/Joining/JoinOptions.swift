@@ -1,4 +1,4 @@
-import Member
+import Lifecycle
 
 /// How a server with an empty data directory finds its cluster without a list of initial members.
 package struct JoinOptions: Hashable, Sendable {
@@ -16,6 +16,12 @@ package struct JoinOptions: Hashable, Sendable {
 extension ServerOptions {
     /// Whether the advertised peer URLs are meant for every start, as with `--join` and Consul's files.
     var statesCurrentAddress: Bool { join != nil || joinDatacenter != nil }
+
+    /// Makes an empty server look for its cluster at these peer URLs, as with `--join`.
+    mutating func search(_ urls: [String], expecting expected: Int) {
+        join = JoinOptions(urls: urls, expected: expected)
+        initialCluster = [InitialMember(name: name, peerURLs: advertisePeerURLs.sorted())]
+    }
 
     /// Where the settings say that members are.
     var listedPeerURLs: [PeerURL] {

@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import NIOCore
 
@@ -17,7 +18,6 @@ final class MemberAdmission: Sendable {
         case stop
     }
 
-    let secondCluster: SecondClusterStop
     private let own: BootstrapAgreement.Report
     private let identity: Identity
     /// The members that this start has dropped by forcing a new cluster. They may join it without credentials.
@@ -28,10 +28,8 @@ final class MemberAdmission: Sendable {
 
     init(
         _ options: ServerOptions, identity: Identity, droppedMembers: [Identity.Member],
-        secondCluster: SecondClusterStop, board: StatusBoard,
-        report: Reporter
+        board: StatusBoard, report: Reporter
     ) {
-        self.secondCluster = secondCluster
         own = options.joinReport()
         self.identity = identity
         self.droppedMembers = droppedMembers

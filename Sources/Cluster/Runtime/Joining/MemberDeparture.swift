@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import NIOCore
 import Synchronization
@@ -14,24 +15,13 @@ final class MemberDeparture: Sendable {
         case left
     }
 
-    static let markName: String = "left-the-cluster"
-
     private let directory: DataDirectory
     private let report: Reporter
-    private let left: @Sendable () -> Void
+    private let control: MemberControl
     private let phase: Mutex<Phase> = Mutex(.member)
 
-    /// Throws if the directory's member has left.
-    init(_ directory: DataDirectory, report: Reporter, left: @escaping @Sendable () -> Void) throws {
-        guard try directory.read(Self.markName) == nil else {
-            throw ServerError(
-                .foreignDirectory,
-                "the member in \(directory.path) has left its cluster with synod leave. To join as a new member, "
-                    + "delete that directory and start the server with --join")
-        }
-        self.directory = directory
-        self.report = report
-        self.left = left
+    init(_ directory: DataDirectory, control: MemberControl, report: Reporter) {
+        (self.directory, self.control, self.report) = (directory, control, report)
     }
 
     /// Blocks until the member has left, or throws a `ServerError` that says why it has not.
@@ -67,12 +57,12 @@ final class MemberDeparture: Sendable {
             guard phase == .leaving else { return phase == .left }
             phase = .left
             do {
-                try directory.replace(Self.markName, with: Array("This member has left its cluster.\n".utf8))
+                try LifecycleFiles.record(.left, in: directory)
             } catch {
                 report(.warning, "cannot record in the data directory that this member has left: \(error)")
             }
             report(.info, "this member has left the cluster and stops")
-            left()
+            control.requestExit(.left)
             return true
         }
     }

@@ -5,7 +5,7 @@ import WriteAheadLog
 package enum MemberHistory {
     /// Whether the directory's member has left its cluster, and so cannot start again.
     package static func hasLeft(directory: String) -> Bool {
-        access("\(directory)/\(MemberDeparture.markName)", F_OK) == 0
+        access("\(directory)/\(LifecycleFiles.left)", F_OK) == 0
     }
 
     /// The name that the directory's member had when the directory was created.

@@ -123,7 +123,7 @@ final class FormationQuestions: @unchecked Sendable {
     }
 
     /// A restore gives a cluster another ID than its members' options do. An empty server that could not ask anybody
-    /// when it started (`Joining.isRequired`) has taken the ID from its options, and must start over.
+    /// when it started (`Discovery`) has taken the ID from its options, and must start over.
     private func joinIfRestored(by way: Way, clusterID: UInt64, in network: PeerNetwork) {
         guard let url: PeerURL = way.url, network.restartToJoin != nil else { return }
         fetchMembers(by: way, of: clusterID, in: network) { (members: [Roster.Entry]) in

@@ -43,6 +43,8 @@ enum PeerFrameKind: UInt8, Sendable {
     case adminResponse = 19
     /// One `VoteReport`, to a member of peer protocol version 6 or later.
     case votes = 24
+    /// One `StatusMessage`; see `PeerGreeting.statusReceiver`.
+    case status = 30
 }
 
 /// How a peer broke the protocol.

@@ -54,9 +54,13 @@ struct PeerGreeting: Hashable, Sendable {
     static let oldestVersion: UInt16 = 7
     /// The peer protocol of this release. A connection uses the lower version of its two sides.
     ///
-    ///     8   a member sends a key after its greeting, and answers dialbacks
+    ///     8   a member sends a key after its greeting, answers dialbacks, and exchanges its status
     static let latestVersion: UInt16 = 8
     static let dialbackVersion: UInt16 = 8
+    static let statusVersion: UInt16 = 8
+    /// An inquiry for this receiver is followed by a `StatusMessage`, and answered by one. Release 0.5 answers it like any
+    /// inquiry, whereas it would log a new purpose as an error.
+    static let statusReceiver = ProcessID(.max)
 
     var version = PeerGreeting.baseVersion
     /// The sender's `latestVersion`. It shares its place with `disk`, so in an inquiry about the formation it is the base.

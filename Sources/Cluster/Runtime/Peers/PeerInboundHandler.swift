@@ -1,4 +1,5 @@
 import Automata
+import Lifecycle
 import Member
 import NIOCore
 import PeerLinks
@@ -14,7 +15,8 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         case key(after: PeerGreeting)
         /// Frames wait in the reader until the sender is confirmed.
         case dialback(waitingBytes: Int)
-        case joinRequest(after: PeerGreeting)
+        case joinRequest
+        case status
         case adminRequest
         case messages(from: ProcessID)
         case checkpoint(CheckpointImport)
@@ -133,7 +135,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         case (.greeting, .greeting):
             let greeting: PeerGreeting = try PeerGreeting(decoding: body)
             if let reason: String = greeting.incompatibility {
-                note(ClusterContact(greeting), context)
+                noteOlderPeer(greeting, context)
                 return refuse(greeting, as: .otherVersion, because: reason, context)
             }
             guard mustAuthenticate(greeting), greeting.latest >= PeerGreeting.dialbackVersion else {
@@ -148,10 +150,13 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
             guard let callBack else { throw PeerProtocolError("an unexpected frame") }
             throw PeerProtocolError(
                 "a refusal: \(try PeerGreetingAnswer(decoding: body).reason(for: callBack))")
-        case (.joinRequest(let greeting), .joinRequest):
+        case (.status, .status):
+            let message = try StatusMessage(decoding: body)
+            phase = .ended
+            network.lifecycle?.exchange.receive(message, on: context.channel, in: network)
+        case (.joinRequest, .joinRequest):
             let request: JoinRequest = try JoinRequest(decoding: body)
             phase = .ended
-            note(ClusterContact(greeting, request: request), context)
             network.admission?.receive(
                 request, on: context.channel, isFormed: network.formation.known != nil,
                 hasCredentials: network.authenticator?.hasCredentials(context.channel, in: network) == true)
@@ -182,7 +187,11 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
     private func onGreeting(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) throws {
         if greeting.purpose == .join {
             // The timer keeps running, because the sender is not a member.
-            (phase, limit) = (.joinRequest(after: greeting), JoinRequest.bytesLimit)
+            (phase, limit) = (.joinRequest, JoinRequest.bytesLimit)
+            return
+        }
+        if greeting.purpose == .inquiry, greeting.receiver == PeerGreeting.statusReceiver {
+            (phase, limit) = (.status, StatusMessage.bytesLimit)
             return
         }
         if greeting.purpose != .administration { greetingTimer?.cancel() }
@@ -214,7 +223,7 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         }
         let written = context.writeAndFlush(NIOAny(ByteBuffer(bytes: frame)))
         guard answer.verdict == .welcome else {
-            note(ClusterContact(greeting), context)
+            noteOlderPeer(greeting, context)
             network.complain(
                 "refused a peer at \(remote(context), as: "remote-addr") that claims to be "
                     + "\(member: greeting.sender, as: "remote-member-id") of cluster "
@@ -310,11 +319,15 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
         finish(with: network.loop.makeSucceededFuture(answer), context)
     }
 
-    /// The contact may show that this member's cluster is a second one.
-    private func note(_ contact: ClusterContact?, _ context: ChannelHandlerContext) {
-        if let contact {
-            network.admission?.secondCluster.receive(contact, from: remote(context), in: network)
-        }
+    /// A refused server that sends no status may belong to another cluster.
+    private func noteOlderPeer(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) {
+        guard greeting.purpose == .messages, greeting.clusterID != 0, greeting.latest < PeerGreeting.statusVersion
+        else { return }
+        let status = ServerStatus(
+            clusterID: greeting.clusterID, formation: greeting.formation, server: greeting.sender,
+            members: [greeting.sender, greeting.receiver])
+        let address: String = context.remoteAddress?.ipAddress ?? "an unknown address"
+        network.lifecycle?.step(.heard(status, address: address, isAuthentic: false), in: network)
     }
 
     /// A member calls back: the connection goes to whoever has asked for that.

@@ -1,4 +1,5 @@
 import Automata
+import Lifecycle
 import Member
 import NIOCore
 import NIOPosix
@@ -33,6 +34,27 @@ enum PeerInquiry {
         ) { kind, body in
             guard kind == .joinAnswer else { throw PeerProtocolError("an unexpected frame") }
             return try JoinAnswer(decoding: body)
+        }
+    }
+
+    static func status(
+        _ message: StatusMessage, _ route: PeerRoute, by encryption: PeerEncryption?, on loop: any EventLoop,
+        within time: TimeAmount
+    ) -> EventLoopFuture<ServerStatus> {
+        let greeting = PeerGreeting(
+            purpose: .inquiry, clusterID: message.status.cluster.clusterID, sender: message.status.server.id,
+            receiver: PeerGreeting.statusReceiver)
+        return ask(
+            route, greeting, followedBy: message.frame, by: encryption, on: loop, within: time,
+            limit: StatusMessage.bytesLimit
+        ) { kind, body in
+            if kind == .status { return try StatusMessage(decoding: body).status }
+            guard kind == .greetingAnswer else { throw PeerProtocolError("an unexpected frame") }
+            let answer = try PeerGreetingAnswer(decoding: body)
+            guard answer.formation != 0 else { throw PeerProtocolError("no formation") }
+            return ServerStatus(
+                clusterID: answer.clusterID, formation: answer.formation, server: answer.member,
+                members: [answer.member])
         }
     }
 

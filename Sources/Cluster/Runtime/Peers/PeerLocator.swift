@@ -17,17 +17,16 @@ final class PeerLocator: @unchecked Sendable {
 
     private let state: Mutex<State>
     private let board: StatusBoard
-    private let duplicate: DuplicateMemberStop
     private let listensOnlyWithTLS: Bool
     /// Belongs to the event loop.
     private let list: JoinList
 
-    init(_ options: ServerOptions, own: ProcessID, board: StatusBoard, duplicate: DuplicateMemberStop) {
+    init(_ options: ServerOptions, own: ProcessID, board: StatusBoard) {
         let search = PeerSearch(
             own: own, advertised: PeerURL.valid(in: options.advertisePeerURLs).map(\.description),
             timeout: IdentityProbe.timeout(electionTimeout: options.electionTimeout))
         state = Mutex(State(search: search))
-        (self.board, self.duplicate) = (board, duplicate)
+        self.board = board
         let listening: [PeerURL] = PeerURL.valid(in: options.listenPeerURLs)
         let requiresTLS: Bool = listening.allSatisfy(\.isSecure)
         listensOnlyWithTLS = requiresTLS
@@ -165,6 +164,6 @@ final class PeerLocator: @unchecked Sendable {
     private func stop(because evidence: String, _ network: PeerNetwork) {
         guard !state.withLock({ $0.isStopped }) else { return }
         stop()
-        duplicate.stop(because: evidence, in: network)
+        network.host.send(.exit(.duplicate(evidence: evidence)))
     }
 }

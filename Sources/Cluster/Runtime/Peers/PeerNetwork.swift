@@ -33,6 +33,8 @@ final class PeerNetwork: @unchecked Sendable {
     var admission: MemberAdmission?
     /// It is set before `listen`. Without one, every greeting is believed.
     var authenticator: PeerAuthenticator?
+    /// It is set before `listen`.
+    var lifecycle: LifecycleHost?
     /// Finds members that have moved. It is set before `listen`.
     var locator: PeerLocator?
     /// See `ServerOptions.datacenterHash`. It is set before `listen`.
@@ -67,8 +69,6 @@ final class PeerNetwork: @unchecked Sendable {
     private let inbound = Mutex([ObjectIdentifier: any Channel]())
     /// What members have said that they run.
     private let releases = Mutex([ProcessID: Release]())
-    /// The latest peer that has called with this cluster's ID and another formation.
-    private let separatePeer: Mutex<(id: ProcessID, at: Instant)?> = Mutex(nil)
     private let complaints = Mutex((next: Instant.zero, suppressed: 0))
 
     init(
@@ -176,11 +176,6 @@ final class PeerNetwork: @unchecked Sendable {
 
     var links: [PeerLink] { members.withLock { $0.links } }
 
-    /// A member of a separate cluster with the same ID that has called within the last 10 s. Any thread.
-    var recentSeparatePeer: ProcessID? {
-        separatePeer.withLock { $0 }.flatMap { MonotonicClock.now() < $0.at + .seconds(10) ? $0.id : nil }
-    }
-
     /// What the greeting of a compatible peer is answered.
     func judge(_ greeting: PeerGreeting) -> PeerGreetingAnswer {
         let formed = formation.known
@@ -195,7 +190,6 @@ final class PeerNetwork: @unchecked Sendable {
             answer.verdict = .otherMember
         } else if !Formation.admits(peerOf: greeting.formation, to: formed) {
             answer.verdict = formed == nil ? .notFormed : .otherFormation
-            if formed != nil { separatePeer.withLock { $0 = (greeting.sender, MonotonicClock.now()) } }
         } else if !known.contains(greeting.sender) {
             // The listener opens just before the replica thread reports the first member list.
             answer.verdict = known.isEmpty ? .notFormed : .strangeSender

@@ -20,7 +20,10 @@ struct StoreRepair {
     /// Waits for up to that many milliseconds, and returns false if the process is to stop instead.
     typealias Wait = @Sendable (_ milliseconds: Int) -> Bool
 
-    let options: ServerOptions
+    /// Whether a new cluster is about to be forced from this store.
+    let isForcing: Bool
+    /// Without it, nothing is repaired.
+    let wait: Wait?
     let identity: Identity
     let directory: DataDirectory
     let folders: StoreFolders
@@ -33,11 +36,9 @@ struct StoreRepair {
 
     /// Calls `recover`, which opens the active store and the WAL, and repairs the store if that finds it damaged.
     func recovering(_ recover: () throws -> HostRecovery) throws -> HostRecovery {
-        guard let wait = options.waitDuringStoreRepair else { return try recover() }
+        guard let wait else { return try recover() }
         // An operator who forces a new cluster has chosen this store.
-        if options.forcesNewCluster, try directory.read(SoleSurvivor.mark) == nil {
-            try OutvotedStore.remove(from: directory)
-        }
+        if isForcing { try OutvotedStore.remove(from: directory) }
         // After a fork of the log, even a damaged store may hold the only copy of acknowledged writes.
         if VoteFile.read(from: directory)?.conflict != nil { return try recover() }
         let outvoted: OutvotedStore? = OutvotedStore.read(from: directory)
@@ -54,7 +55,7 @@ struct StoreRepair {
         report(.warning, "the store is damaged: \(cause, as: "error")")
         if outvoted == nil, let recovery = try rebuildFromWAL(recover) { return recovery }
         let peers: [Identity.Member] = KnownPeers.read(from: directory, identity)
-        guard !peers.isEmpty, outvoted != nil || !options.forcesNewCluster, fetcher.formation.known != nil
+        guard !peers.isEmpty, !isForcing, fetcher.formation.known != nil
         else {
             throw ServerError(
                 .damaged,

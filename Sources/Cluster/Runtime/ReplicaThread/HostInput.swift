@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import Paxos
 import Replica
@@ -48,6 +49,7 @@ enum HostInput: Sendable {
     case roster(Roster)
     /// The server cannot go on.
     case failed(String)
+    indirect case exit(ExitReason)
     case handOver(HandoverTicket)
     case stop
 }

@@ -7,12 +7,6 @@ import WriteAheadLog
 
 // Carries out what `MembershipWatch` decides: founding, links, the list of members, and removal.
 extension ReplicaThread {
-    /// Scripts of container images look for its first words.
-    private static let removal =
-        "the member has been permanently removed from the cluster; to rejoin, add it as a new member "
-        + "and start it with an empty data directory and --initial-cluster-state=existing. With --join or "
-        + "Consul's retry_join, it is enough to empty the data directory"
-
     func watch(_ input: MembershipWatch.Input) {
         var outputs: [MembershipWatch.Output] = []
         membership.step(input, of: member, at: now, into: &outputs)
@@ -48,7 +42,7 @@ extension ReplicaThread {
             if isFormed { network.use(members: known) }
         case .askForRoster: network.askForRoster()
         case .report(let what): say(what)
-        case .endAsRemoved: if departure?.onRemoved() != true { onFailure(Self.removal) }
+        case .endAsRemoved: if departure?.onRemoved() != true { onExit(.removed) }
         }
     }
 

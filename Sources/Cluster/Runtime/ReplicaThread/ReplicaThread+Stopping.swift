@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import Replica
 
@@ -20,14 +21,20 @@ extension ReplicaThread {
         for ticket in tickets { ticket.end() }
     }
 
+    func onFailure(_ cause: String) { onExit(.failure(cause)) }
+
     /// The server cannot go on. It answers `.stopped` and waits to be stopped.
-    func onFailure(_ reason: String) {
+    func onExit(_ reason: ExitReason) {
         guard !isStopped else { return }
-        report(.error, "stopping: \(reason)")
-        markIfRemoved(stoppingFor: reason)
+        // A survivor that is about to rejoin its recovered cluster may hear from that cluster first.
+        if case .replaced = reason, options.control.state.withLock({ $0.isRecovering }) { return }
+        if reason != .recovery { report(.error, "stopping: \(reason.message(directory: directory.path))") }
+        do { try LifecycleFiles.record(reason, in: directory) } catch {
+            report(.warning, "cannot record in the data directory why this member has stopped: \(error)")
+        }
         isStopped = true
         board.update { $0.isRunning = false }
-        options.failed(reason)
+        options.control.requestExit(reason)
     }
 
     /// Answers everybody who waits. Requests that come later are refused at the port.

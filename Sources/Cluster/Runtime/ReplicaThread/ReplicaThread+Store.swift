@@ -11,6 +11,10 @@ extension ReplicaThread {
     func onStoreRead() {
         watch(.membersChanged)
         publishState()
+        do {
+            let successions: Successions = try store.read { try Successions(from: $0) }
+            board.update { $0.successions = successions }
+        } catch { onFailure("cannot read the store: \(error)") }
         refreshQuotas(storeReading)
         if let store = try? store.store { instruments.storage.beginScan(of: store, report) }
         countTallies()

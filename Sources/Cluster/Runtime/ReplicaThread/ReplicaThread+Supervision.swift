@@ -6,9 +6,6 @@ import Replica
 
 // Connects the member's `Supervision` with the peer links, the `MemberControl` and the server log.
 extension ReplicaThread {
-    /// Tells a start script, such as that of the Helm chart, that the data directory is of no further use.
-    private static let removalMark: String = "removed-from-the-cluster"
-
     /// Before each beat, and whenever the links change.
     func updateSupervision() {
         var supervision: Supervision = member.supervision ?? Supervision()
@@ -40,17 +37,7 @@ extension ReplicaThread {
     private func restartForRecovery() {
         let due: Instant = recoveryRestart ?? now + .seconds(1)
         recoveryRestart = due
-        guard due <= now, !isStopped else { return }
-        isStopped = true
-        board.update { ($0.isRunning, $0.needsRestart) = (false, true) }
-        options.failed(Server.newDiskIDReason)
-    }
-
-    func markIfRemoved(stoppingFor reason: String) {
-        guard reason.hasPrefix("the member has been permanently removed") else { return }
-        // Without the mark, the next start learns of the removal again.
-        try? directory.replace(
-            Self.removalMark, with: Array("This member was removed from its cluster.\n".utf8))
+        if due <= now { onExit(.recovery) }
     }
 
     private func say(_ event: Supervision.Event) {

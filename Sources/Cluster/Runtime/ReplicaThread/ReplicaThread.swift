@@ -121,10 +121,11 @@ final class ReplicaThread {
         let voteThread = DedicatedThread(name: "synod-votes") { [voteWriter] in voteWriter.run() }
         storeVotes()
         do {
-            try RecoveryOrder.finish(in: directory, options)
+            try LifecycleFiles.finishStart(in: directory, isForced: options.forcesNewCluster)
             onStoreRead()
             tell(.start)
             watch(.start)
+            network.lifecycle?.exchange.start(in: network)
             // One thread at a time is in this one's place.
             nonisolated(unsafe) unowned let host = self
             inbox.allowVisits { host.visit(with: $0) }
@@ -221,6 +222,7 @@ final class ReplicaThread {
         case .formation(let message, let sender): watch(.formation(message, from: sender))
         case .roster(let roster): watch(.roster(roster))
         case .failed(let reason): onFailure(reason)
+        case .exit(let reason): onExit(reason)
         case .handOver(let ticket):
             handoverTickets.append(ticket)
             tell(.handOver)

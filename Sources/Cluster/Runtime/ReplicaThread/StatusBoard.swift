@@ -13,8 +13,8 @@ final class StatusBoard: Sendable {
         var isLearner = false
         var epoch: UInt64 = 0
         var isRunning = true
-        /// The member has stopped to take a new disk ID.
-        var needsRestart: Bool = false
+        /// Nil until the store has been read, and the members have been published.
+        var successions: Successions?
     }
 
     private let state = Mutex(State())

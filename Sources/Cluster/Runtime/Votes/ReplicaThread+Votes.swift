@@ -31,8 +31,7 @@ extension ReplicaThread {
             """)
         do {
             try ownFormation.replaceDisk(in: directory)
-            board.update { $0.needsRestart = true }
-            onFailure(Server.newDiskIDReason)
+            onExit(.newDiskID)
         } catch {
             onFailure("cannot record a new disk ID: \(error)")
         }
@@ -66,9 +65,4 @@ extension ReplicaThread {
             can instead delete \(directory.path(of: DirectoryOrigin.fileName), as: "file") and restart it
             """)
     }
-}
-
-extension Server {
-    /// What `ServerOptions.failed` is told when a restart is all that the member needs. The cause has been logged.
-    package static let newDiskIDReason: String = "this member must restart with a new disk ID"
 }

@@ -48,7 +48,7 @@ package final class ServerMembership: Sendable {
     /// The peer URLs that `consul join` or client agents have named while the server looks for its cluster.
     package var addedURLs: [String] { added.withLock { $0 } }
 
-    /// See `ServerOptions.clientAgentURLs`.
+    /// The peer URLs at which a client agent has said that it runs. A bootstrap does not wait for a server there.
     package var clientAgentURLs: [String] {
         clientAgents.withLock { agents in
             agents = agents.filter { .now() < $0.value + Self.clientAgentMemory }

@@ -38,7 +38,6 @@ struct ServerAdminHost: AdminHost {
         let chubby: [ListenerSummary] = doors.summaries(of: server).filter { $0.name == "chubby" }
         configuration.servesChubby = !chubby.isEmpty
         configuration.servesChubbyRemotely = chubby.contains { !$0.isLocal }
-        configuration.separatePeer = server.separatePeer?.rawValue
         configuration.backupFailure = backups.failure
         configuration.trialRestoreFailure = backups.trialFailure
         configuration.backupBeforeLoss = backups.backupBeforeLoss
@@ -88,7 +87,7 @@ struct ServerAdminHost: AdminHost {
 
     func recover(joining urls: [String]) async throws {
         try await NIOThreadPool.singleton.runIfActive {
-            try RecoveryOrder.give(joining: urls, to: server.options)
+            try Rejoining.order(joining: urls, for: server.options)
         }
     }
 

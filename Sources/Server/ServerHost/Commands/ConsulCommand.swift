@@ -108,9 +108,6 @@ package enum ConsulCommand {
                 settings.joinsWhatRuns = true
                 settings.server.joinDatacenter = agent.flags["consul-datacenter"] ?? "dc1"
                 settings.membership = agent.membership
-                settings.server.addedJoinURLs = { [membership = agent.membership] in
-                    membership?.addedURLs ?? []
-                }
                 settings.server.peerPortSharing = agent.agentPort.sharing
                 settings.peerEncryption?.dialling.clientLimits.hostNames =
                     agent.security.serverName.map { [$0] } ?? []

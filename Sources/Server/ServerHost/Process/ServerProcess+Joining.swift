@@ -1,5 +1,6 @@
 import CommandSupport
 import Coordination
+import Lifecycle
 import Runtime
 import ServerConfiguration
 import WriteAheadLog
@@ -21,14 +22,9 @@ extension ServerProcess {
                 + "cluster does not have as members. Listing a server does not add it; \(personality.wayIn)")
     }
 
-    /// Whether `retry_join` has more entries than `bootstrap_expect` asks for, so that not all of them need be servers.
-    var listMayNameClientAgents: Bool {
-        settings.membership?.bootstrapSize ?? .max < settings.server.initialCluster.count
-    }
-
     /// Applies Consul's `leave_on_terminate` and `skip_leave_on_interrupt`.
-    func leaveIfConfigured(after signal: Int32?) {
-        guard let membership = settings.membership, membership.leaveSignals.contains(signal ?? 0) else {
+    func leaveIfConfigured(after signal: Int32) {
+        guard let membership = settings.membership, membership.leaveSignals.contains(signal) else {
             return
         }
         do { try membership.leave() } catch {
@@ -36,73 +32,32 @@ extension ServerProcess {
         }
     }
 
-    /// A process with an empty directory that is to join a cluster waits until somebody has taken it in. Where the operator
-    /// has not said whether there is one, the others are asked.
-    ///
-    /// - Returns: a signal that came meanwhile.
-    func waitForPlace(_ options: inout ServerOptions, _ signals: Signals) throws -> Int32? {
-        guard options.join == nil, options.initialCluster.count > 1,
-            !DataDirectory.isClaimed(options.dataDirectory)
-        else { return try searchForCluster(&options, signals) }
-        if options.clusterState == .new, !settings.joinsWhatRuns {
-            guard try Joining.isRequired(options) else { return try searchForCluster(&options, signals) }
-            options.clusterState = .existing
-        }
-        var told: Joining.Finding?
-        var toldReasons: Set<String> = []
-        while true {
-            let finding = try Joining.look(options) { reason in
-                if options.clusterState == .existing, toldReasons.insert(reason).inserted {
-                    log(.warning, LogLine(reason))
-                }
+    /// Completes the options of a server whose data directory is empty. Throws an `Interruption` if a signal comes.
+    func findCluster(_ options: inout ServerOptions, _ parts: ProcessParts, _ doors: FrontDoors) throws {
+        // A survivor that has set its data aside must not import another product's old files again.
+        if try !Rejoining.prepare(&options, log) {
+            for var frontend: any Frontend in settings.frontends {
+                frontend.logEvents(to: { [log] (event: String) in log(.info, LogLine(event)) })
+                try frontend.inherit(options, notice: warn)
             }
-            switch finding {
-            case .place(let place):
-                options.clusterState = .existing
-                options.place = place
-                return nil
-            case .nobody where options.clusterState == .new && listMayNameClientAgents:
-                options.join = JoinOptions(
-                    urls: options.initialCluster.flatMap(\.peerURLs),
-                    expected: settings.membership?.bootstrapSize ?? 0)
-                options.initialCluster.removeAll { $0.name != options.name }
-                return try searchForCluster(&options, signals)
-            case .nobody:
-                // They have yet to form their cluster, this process among them.
-                if options.clusterState == .new { return try searchForCluster(&options, signals) }
-                if told != finding {
-                    log(
-                        .warning,
-                        "cannot join the existing cluster: no member responds; retrying until one does")
-                }
-            case .unknownThere where settings.membership != nil:
-                options.join = JoinOptions(urls: options.initialCluster.flatMap(\.peerURLs), expected: 0)
-                options.initialCluster.removeAll { $0.name != options.name }
-                return try waitForPlace(&options, signals)
-            case .unknownThere:
-                options.clusterState = .existing
-                if told != finding {
-                    log(
-                        .info,
-                        "the cluster is running and has no member at "
-                            + "\(options.advertisePeerURLs.joined(separator: ","), as: "peer-urls"), so this server "
-                            + "is waiting to be added; \(personality.wayIn)"
-                    )
-                }
-            }
-            told = finding
-            if let signal = signals.wait(milliseconds: 300) { return signal }
         }
-    }
-
-    /// - Returns: a signal that came meanwhile.
-    private func searchForCluster(_ options: inout ServerOptions, _ signals: Signals) throws -> Int32? {
-        options.clientAgentURLs = { [membership = settings.membership] in membership?.clientAgentURLs ?? [] }
-        var signal: Int32?
-        let isFound: Bool = try ClusterSearch.complete(&options) { milliseconds in
-            signal = signals.wait(milliseconds: milliseconds)
-            return signal == nil
+        var context = ClusterSearch.Context()
+        context.wayIn = personality.wayIn
+        if settings.joinsWhatRuns { context.source = .memberFile }
+        // If `retry_join` has more entries than `bootstrap_expect` asks for, not all of them need be servers.
+        let expected: Int? = settings.membership?.bootstrapSize.flatMap { $0 < options.initialCluster.count ? $0 : nil }
+        if let membership = settings.membership {
+            context.source = .retryJoin(expected: expected)
+            context.addresses = { (membership.addedURLs, membership.clientAgentURLs) }
         }
-        return isFound ? nil : signal
+        if options.join != nil || expected != nil, !DataDirectory.isClaimed(options.dataDirectory) {
+            try parts.wait { try await doors.openDuringClusterSearch() }
+        }
+        var interruption: Interruption?
+        _ = try ClusterSearch.complete(&options, context) { (milliseconds: Int) in
+            interruption = parts.interruption(withinMilliseconds: milliseconds)
+            return interruption == nil
+        }
+        if let interruption { throw interruption }
     }
 }

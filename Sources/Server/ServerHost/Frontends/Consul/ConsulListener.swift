@@ -2,9 +2,9 @@ import CommandSupport
 import ConsulAgent
 import ConsulDialect
 import Coordination
+import Lifecycle
 import Listening
 import NIOCore
-import Replica
 import Runtime
 import TLS
 
@@ -119,9 +119,7 @@ struct ConsulListener: FrontDoor {
             port(clients?.localAddresses), port(secureClients?.localAddresses), port(names?.localAddresses)
         )
         configured.formation = { [member = service as? Server] in
-            member?.formationNonce.map {
-                ClusterFormation(nonce: $0, isDeliberate: FormationStamp(nonce: $0)?.isDeliberate == true)
-            }
+            member?.clusterIdentity.map { ClusterFormation(nonce: $0.formation, isDeliberate: $0.isDeliberate) }
         }
         let hasListener: Bool = clients != nil || secureClients != nil || names != nil
         configured.localAgent = hasListener ? try await makeAgent() : nil
