@@ -11,6 +11,7 @@ struct ProcessParts: Sendable {
     let signals: Signals
     let control: MemberControl
     let auditFile: AuditFileWriter?
+    let peerConnectionLimit: PeerConnectionLimit?
     let authorizer: ClusterAuthorizer
     let backups: BackupState
     let archive: ArchiveQueue?

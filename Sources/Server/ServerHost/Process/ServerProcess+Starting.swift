@@ -32,8 +32,10 @@ extension ServerProcess {
             "starting \(Versions.line, as: "version") as \(settings.server.name, as: "name") with data in "
                 + "\(settings.server.dataDirectory, as: "data-dir")")
         settings.notices.forEach(warn)
+        // The limit on file descriptors is checked before the event loops take theirs.
+        let peerLimit: PeerConnectionLimit? = try settings.resourceLimits.install(notice: warn).peerConnectionLimit
         return ProcessParts(
-            signals: signals, control: settings.server.control, auditFile: auditFile,
+            signals: signals, control: settings.server.control, auditFile: auditFile, peerConnectionLimit: peerLimit,
             authorizer: makeAuthorizer(auditFile: auditFile), backups: settings.backups?.makeState() ?? BackupState(),
             archive: settings.backups?.archiveInterval ?? .zero > .zero ? ArchiveQueue() : nil)
     }
@@ -64,7 +66,7 @@ extension ServerProcess {
             options.peerEncryption = options.peerEncryption.map { quorum.protect($0, notice: warn) }
         }
         options.isInTLSTransition = settings.acceptsPlaintextPeers
-        options.peerConnectionLimit = try settings.resourceLimits.install(notice: warn).peerConnectionLimit
+        options.peerConnectionLimit = parts.peerConnectionLimit
         settings.allowHostNames()
         return options
     }
