@@ -307,8 +307,6 @@ def test_recovery_keeps_the_survivor_with_the_most_data():
         put(behind)
         assert names(ahead) == [behind.name, ahead.name]
 
-        # A dropped member that returns is reported on both sides, and cannot be recovered beside the new cluster.
+        # A dropped member that returns cannot be recovered beside the new cluster.
         lost[0].start()
-        eventually(lambda: ("error", "second-cluster") in findings(lost[0]), "the dropped member is not told")
-        eventually(lambda: ("warning", "second-cluster") in findings(ahead), "the recovered cluster is not told")
-        eventually(lambda: "separate cluster" in refusal(lost[0], "recover", "--dry-run"), "a second recovery is offered")
+        assert lost[0].process.wait(PATIENCE) == 1 and "has been replaced" in lost[0].fatal_error()

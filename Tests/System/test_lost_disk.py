@@ -152,8 +152,7 @@ def test_clusters_that_were_formed_apart_do_not_mix_and_both_say_so():
         until(20, lambda: "bootstrapped separately" in log(three), "the member of the first cluster does not say so")
         until(20, lambda: any("bootstrapped separately" in log(m) for m in (one, two)), "the second cluster does not say so")
         assert keys(one) == 0, "the two clusters have mixed"
-        # Who reaches nobody hears its clients only after a while.
-        until(20, lambda: keys(three, serializable=True) == 1, "the member of the first cluster has lost its data")
+        until(20, lambda: "stepping aside" in log(three), "the member of the first cluster serves beside the second")
         # It cannot learn of its removal and keeps dialing, which must not stop the others.
         [stale] = [m["ID"] for m in one.gateway.call("/v3/cluster/member/list", {})["members"] if m["name"] == three.name]
         until(20, lambda: one.gateway.call("/v3/cluster/member/remove", {"ID": stale}), "the member cannot be removed")
@@ -163,6 +162,9 @@ def test_clusters_that_were_formed_apart_do_not_mix_and_both_say_so():
         until(20, lambda: log(three).count("bootstrapped separately") > refusals, "the removed member is not refused")
         one.gateway.put(f"{PREFIX}second", "value")
         assert not any("belongs to a second cluster" in log(m) for m in (one, two)), "a removed member stops the cluster"
+        for member in one, two:
+            member.stop()
+        until(30, lambda: keys(three, serializable=True) == 1, "the member of the first cluster has lost its data")
 
 
 def test_a_cluster_forms_once_all_its_initial_members_are_there_in_any_order():

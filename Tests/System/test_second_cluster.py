@@ -1,4 +1,4 @@
-"""A wiped server rejoins its cluster instead of bootstrapping a second one, and a second cluster stops at first contact.
+"""A wiped server rejoins its cluster instead of bootstrapping a second one, and an accidental one stops.
 
 Frozen members stand in for a network partition.
 """
@@ -13,6 +13,7 @@ import pytest
 from harness import places
 from harness.servers import Cluster, free_port, until
 from test_joining import PATIENCE, Unstarted, has_key, log, new, put, start, wait_for_log, wait_for_voters, wipe
+from test_store_repair import metric
 
 BOOTSTRAPPED = "with this member as an initial member"
 SECOND_CLUSTER = "this member belongs to a second cluster"
@@ -144,8 +145,9 @@ def test_a_second_cluster_stops_for_good_and_keeps_its_writes(tmp_path):
             first.start()
             put_other(first)
             # The older cluster does not know this member.
-            joiner = start(new(cluster), [first])
-            wait_for_voters([first, joiner])
+            joiner = new(cluster)
+            first.gateway.call("/v3/cluster/member/add", {"peerURLs": [joiner.peer_url], "isLearner": True})
+            wait_for_log(start(joiner, [first]), "ready to serve")
         assert_stops(first)
         assert_stops(joiner)
         with hidden(*others):
@@ -164,6 +166,23 @@ def test_a_second_cluster_stops_for_good_and_keeps_its_writes(tmp_path):
         for member in (first, *others):
             has_key(member)
         assert not has_other(first)
+
+
+def assert_split(*members):
+    for member in members:
+        until(PATIENCE, lambda member=member: metric(member, "synod_split_servers"), f"{member.name} reports no split")
+        put_other(member)
+
+
+def test_a_second_cluster_with_a_voter_of_its_own_is_reported_on_both_sides():
+    with grown() as cluster:
+        first, *others = cluster.members
+        with hidden(*others):
+            wipe(first)
+            first.start()
+            put_other(first)
+            wait_for_voters([first, start(new(cluster), [first])])
+        assert_split(first, *others)
 
 
 def test_the_older_cluster_keeps_serving_when_the_second_one_contacts_it():
@@ -245,7 +264,7 @@ def test_a_wiped_member_of_a_restored_cluster_rejoins_although_it_started_alone(
         assert "restarting to join it" in log(wiped)
 
 
-def test_a_cluster_stops_a_second_one_that_was_bootstrapped_from_its_list():
+def test_two_clusters_that_were_bootstrapped_from_one_list_report_the_split():
     with Unstarted("synod", 2, ["--bootstrap-expect=1"]) as cluster:
         listed, other = cluster.members
         put(start(listed, [listed]))
@@ -266,5 +285,5 @@ def test_a_cluster_stops_a_second_one_that_was_bootstrapped_from_its_list():
             listed.name = "successor"
             listed.start()
             put_other(listed)
-        assert_stops(listed)
+        assert_split(listed, other)
         has_key(other)

@@ -21,7 +21,6 @@ struct ComparisonTests {
     @Test(
         "a member whose store is not that of most ends and is named, and the others go on; so it does again")
     func damaged() throws {
-        let reason = Mutex("")
         let cluster = TestCluster(size: 3) { $0.comparesAtStart = true }
         try cluster.startAll()
         _ = try #require(cluster.leader())
@@ -32,10 +31,9 @@ struct ComparisonTests {
         cluster.stop("n3")
         try damage(cluster.options("n3"))
         for _ in 1...2 {
-            try cluster.start("n3") { $0.failed = { text in reason.withLock { $0 = text } } }
-            #expect(eventually { reason.withLock { $0.contains("differs from the majority") } })
+            let outvoted = try cluster.start("n3")
+            #expect(eventually { outvoted.exitMessage.contains("differs from the majority") })
             cluster.stop("n3")
-            reason.withLock { $0 = "" }
         }
         #expect(client.server.status.alarms == [Alarm(member: damaged, kind: .divergent)])
         try client.call(put("k0", "after"))

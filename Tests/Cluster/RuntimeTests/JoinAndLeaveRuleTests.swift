@@ -1,4 +1,5 @@
 import Coordination
+import Lifecycle
 import Member
 import Testing
 

@@ -59,7 +59,8 @@ struct JoiningTests {
         let cluster = try cluster()
         let client = TestClient(cluster.servers["n1"]!)
         try client.call(put("before", "v"))
-        #expect(try Joining.look(cluster.options("n4")) == .unknownThere)
+        var unknown = cluster.options("n4")
+        #expect(try !ClusterSearch.complete(&unknown) { _ in false } && cluster.hasLogged("is waiting to be added"))
         let id = try takeIn("n4", cluster, by: client)
         let joined = try cluster.start("n4")
         #expect(joined.status.memberID == id)
@@ -86,11 +87,10 @@ struct JoiningTests {
         let cluster = try cluster()
         let client = TestClient(cluster.servers["n1"]!)
         let first = try takeIn("n4", cluster, by: client)
-        let (running, returning) = (Failure(), Failure())
-        try cluster.start("n4") { $0.failed = { running.set($0) } }
+        let running = try cluster.start("n4")
         #expect(eventually { cluster.servers["n4"]!.status.leaderID != 0 })
         try change(.remove(ProcessID(first)), by: client)
-        #expect(eventually(within: 20) { running.text.contains("permanently removed from the cluster") })
+        #expect(eventually(within: 20) { running.exitMessage.contains("permanently removed from the cluster") })
         cluster.stop("n4")
 
         try FileManager.default.removeItem(atPath: "\(cluster.directory)/n4")
@@ -100,8 +100,8 @@ struct JoiningTests {
         #expect(eventually { cluster.servers["n4"]!.status.leaderID != 0 })
         cluster.stop("n4")
         try change(.remove(ProcessID(second)), by: client)
-        try cluster.start("n4") { $0.failed = { returning.set($0) } }
-        #expect(eventually(within: 20) { returning.text.contains("permanently removed from the cluster") })
+        let returning = try cluster.start("n4")
+        #expect(eventually(within: 20) { returning.exitMessage.contains("permanently removed from the cluster") })
     }
 
     @Test("who was away while all others changed finds those that are there now")
@@ -142,12 +142,4 @@ struct JoiningTests {
         let again = try cluster.start("n2")
         #expect(eventually { again.status.isLearner && again.status.leaderID != 0 })
     }
-}
-
-/// What a server says when it cannot go on.
-private final class Failure: @unchecked Sendable {
-    private let lock = NSLock()
-    private var value = ""
-    var text: String { lock.withLock { value } }
-    func set(_ text: String) { lock.withLock { value = text } }
 }

@@ -29,24 +29,4 @@ import Testing
             }
         }
     }
-
-    @Test("a process takes its place from whoever knows the latest configuration")
-    func places() {
-        let own = ["http://h4:1"]
-        let (old, new) = (
-            roster(epoch: 2, [(1, "http://h1:1"), (4, "http://h4:1")]),
-            roster(epoch: 4, [(1, "http://h1:1"), (5, "http://h4:1")])
-        )
-        #expect(Joining.finding(among: [], at: own) == .nobody)
-        #expect(Joining.finding(among: [roster(epoch: 0, [(4, "http://h4:1")])], at: own) == .nobody)
-        #expect(Joining.finding(among: [roster(epoch: 1, [(1, "http://h1:1")])], at: own) == .unknownThere)
-        for rosters in [[old, new], [new, old]] {
-            guard case .place(let place) = Joining.finding(among: rosters, at: own) else {
-                Issue.record("no place")
-                return
-            }
-            #expect(place.own == ProcessID(5))
-            #expect(place.clusterID == 7)
-        }
-    }
 }

@@ -283,12 +283,7 @@ struct StoreCopyTests {
     @Test("a store whose disk fails at a sync ends the server with a word on what to do; a restart finds all")
     func syncOfABrokenDisk() throws {
         let sync = FailingSync()
-        let failure = Mutex<String?>(nil)
-        let cluster = TestCluster(
-            {
-                $0.checkpointEntries = 20
-                $0.failed = { reason in failure.withLock { $0 = reason } }
-            }, openStore: sync.open)
+        let cluster = TestCluster({ $0.checkpointEntries = 20 }, openStore: sync.open)
         let client = TestClient(try cluster.start("n1"))
         sync.fail(1, with: EIO)
         var acknowledged = 0
@@ -299,9 +294,9 @@ struct StoreCopyTests {
                 {
                     acknowledged += 1
                 }
-                return failure.withLock { $0 } != nil
+                return !client.server.exitMessage.isEmpty
             })
-        #expect(failure.withLock { $0 }?.contains("No acknowledged write is lost") == true)
+        #expect(client.server.exitMessage.contains("No acknowledged write is lost"))
         cluster.stop("n1")
         let again = TestClient(try cluster.start("n1"))
         for number in 0..<acknowledged { #expect(try again.get("k\(number)") == "v") }
@@ -309,8 +304,7 @@ struct StoreCopyTests {
 
     @Test("a read that meets damage in the store ends the server, and one that is only refused does not")
     func damagedPage() throws {
-        let failure = Mutex<String?>(nil)
-        let cluster = TestCluster { $0.failed = { reason in failure.withLock { $0 = reason } } }
+        let cluster = TestCluster()
         let server = try cluster.start("n1")
         let client = TestClient(server)
         try client.call(put("k"))
@@ -320,8 +314,7 @@ struct StoreCopyTests {
         #expect(try client.get("k") == "v")
         let damage = StoreError(.damaged, "page 7 is not what was written")
         #expect(throws: damage) { try server.read { _ in throw damage } }
-        #expect(eventually { failure.withLock { $0 } != nil })
-        #expect(failure.withLock { $0 }?.contains("the store is damaged: page 7") == true)
+        #expect(eventually { server.exitMessage.contains("the store is damaged: page 7") })
         guard case .failure(.stopped)? = client.wait(client.submit(put("k2"))) else {
             Issue.record("the server goes on with a damaged store")
             return

@@ -3,6 +3,7 @@ import Coordination
 import Foundation
 import Glibc
 import LayeredStore
+import Lifecycle
 import Synchronization
 
 @testable import Runtime
@@ -91,6 +92,14 @@ final class TestCluster {
     ) throws -> Server {
         var options = options(name)
         change(&options)
+        if options.clusterState == .existing {
+            let deadline = MonotonicClock.now() + .seconds(30)
+            let isFound = try ClusterSearch.complete(&options) { milliseconds in
+                usleep(UInt32(milliseconds) * 1000)
+                return MonotonicClock.now() < deadline
+            }
+            guard isFound else { throw ServerError(.failed, "\(name) finds no cluster") }
+        }
         let server: Server
         if let openStore {
             server = try Server.start(options, openStore: openStore)
@@ -188,6 +197,9 @@ final class TestClient {
 }
 
 extension Server {
+    /// Why the server cannot go on, or "" while it can.
+    var exitMessage: String { options.control.exitReason?.message(directory: options.dataDirectory) ?? "" }
+
     /// Of everything that a read could return.
     var contentHash: UInt32? { try? read { try KeyValueReader($0).hash(at: 0).hash } }
 }

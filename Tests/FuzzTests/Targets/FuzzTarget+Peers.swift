@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import NIOCore
 import Paxos
@@ -38,6 +39,7 @@ private enum PeerBodies {
         case .roster: _ = try Roster(decoding: body)
         case .joinRequest: _ = try JoinRequest(decoding: body)
         case .joinAnswer: _ = try JoinAnswer(decoding: body)
+        case .status: _ = try StatusMessage(decoding: body)
         case .checkpointHead: _ = try CheckpointHead(decoding: body)
         case .checkpointAnswer: _ = try CheckpointAnswer(decoding: body)
         case .replica:
@@ -68,6 +70,10 @@ private enum PeerBodies {
         var report = BootstrapAgreement.Report(
             candidate: JoinCandidate(name: "a", peerURLs: ["http://a:1"]), token: 1, expected: 3)
         report.proposal = [report.candidate]
+        var status = ServerStatus(
+            cluster: ClusterIdentity(clusterID: 1, formation: 2, predecessors: [3]), server: roster.members[0],
+            members: roster.members)
+        (status.joinList, status.replacement) = (["http://a:1"], Replacement(.recovery, evidence: "b"))
         let head = try ImportedStore.sample().read { try CheckpointHead(of: $0) }
         return [
             sample(.greeting, PeerGreeting(purpose: .bulk, clusterID: 1, sender: one, receiver: two).encode),
@@ -78,6 +84,7 @@ private enum PeerBodies {
             sample(.joinRequest, JoinRequest(report: report).encode),
             sample(
                 .joinAnswer, JoinAnswer.running(clusterID: 1, leaderURLs: ["http://a:1"], reason: "b").encode),
+            sample(.status, StatusMessage(status: status, key: 4).encode),
             sample(.checkpointHead) { $0 += head.encoded() },
             sample(.checkpointAnswer, CheckpointAnswer(isInstalled: false, reason: "a").encode),
         ] + (try messages(configuration)).map { sample(.replica, $0.encode) }

@@ -107,6 +107,7 @@ WAITING = Group(
         Entry("lock-commands", "chubby consul"),
         Entry("benchmarks", "benchmarks long", resource="load generator", limit_seconds=2400),
         Entry("joining", "cluster basic"),
+        Entry("lifecycle", "cluster"),
         Entry("manual-tasks", "docs basic"),
         Entry("simulation", "lab", resource="spare CPU", has_low_priority=True),
         Entry("server-simulation", "cluster release", has_low_priority=True, limit_seconds=3000),

@@ -33,7 +33,7 @@ extension ServerProcess {
                 + "\(settings.server.dataDirectory, as: "data-dir")")
         settings.notices.forEach(warn)
         // The limit on file descriptors is checked before the event loops take theirs.
-        let peerLimit: PeerConnectionLimit? = try settings.resourceLimits.install(notice: warn).peerConnectionLimit
+        let peerLimit: PeerConnectionLimit? = try settings.resourceLimits.install(log: warn).peerConnectionLimit
         return ProcessParts(
             signals: signals, control: settings.server.control, auditFile: auditFile, peerConnectionLimit: peerLimit,
             authorizer: makeAuthorizer(auditFile: auditFile), backups: settings.backups?.makeState() ?? BackupState(),
