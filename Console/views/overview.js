@@ -16,8 +16,9 @@ function migrationFacts({migration, standby}) {
 /** @param {any} status */
 function healthLine(status) {
   const voters = `${status.healthyVoters} of ${plural(status.voters, 'voter')} up`;
-  const [kind, title] = {healthy: ['passing', 'Healthy'], degraded: ['warning', 'Degraded']}[String(status.health)] || ['critical', 'No quorum'];
-  const facts = kind === 'critical' ? [voters, 'writes fail']
+  const [kind, title] = {healthy: ['passing', 'Healthy'], degraded: ['warning', 'Degraded'], split: ['critical', 'Split']}[String(status.health)]
+    || ['critical', 'No quorum'];
+  const facts = kind === 'critical' ? [voters, status.health === 'split' ? 'a second cluster accepts writes too' : 'writes fail']
     : [`leader ${status.leader}`, voters, `survives ${plural(status.failureTolerance, 'more failure')}`];
   const alarms = status.alarms.map((/** @type {any} */ alarm) => `${alarm.alarm} alarm on ${alarm.member}`);
   return h('p', {class: 'health ' + kind}, h('strong', {}, title), h('span', {}, text([...alarms, ...facts, ...migrationFacts(status)].join(' · '))),

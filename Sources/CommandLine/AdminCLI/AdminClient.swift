@@ -154,6 +154,10 @@ package struct AdminClient {
             {
                 throw reported
             }
+            // That response lists all routes, and is cut off before the end of its JSON.
+            if failure.status == 404, failure.reason.firstRange(of: "no such route") != nil {
+                throw AdminFailure(status: 404, "the member's release does not have the route \(route)")
+            }
             guard failure.status != 404 else { throw notAdminAPI }
             guard case .network(let url, _) = target else {
                 throw UsageError(

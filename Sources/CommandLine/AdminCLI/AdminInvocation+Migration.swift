@@ -80,6 +80,14 @@ extension AdminInvocation {
         return status.migration?.problem == nil && status.standby?.state != "lost" ? 0 : 1
     }
 
+    private func forcedCutoverQuestion() throws -> String {
+        let status: Status = try client.request(.GET, "migration")
+        let consequence: String =
+            status.migration?.from == SourceKind.synod.rawValue
+            ? " The primary will be stopped as soon as this cluster reaches it, and keeps its data." : ""
+        return "This cluster will accept writes even if the source has later ones or still runs.\(consequence) Continue?"
+    }
+
     func requestOfMigration(isCutover: Bool) throws -> Int32 {
         if isCutover {
             guard !flags.isTrue("force") || flags["accept"] ?? flags["dead"] == nil else {
@@ -88,7 +96,7 @@ extension AdminInvocation {
             if !flags.isTrue("force") { try requireCheck() }
             try confirm(
                 flags.isTrue("force")
-                    ? "This cluster will accept writes even if the source has later ones or still runs. Continue?"
+                    ? forcedCutoverQuestion()
                     : "The source will stop accepting writes, and this cluster will take over. Continue?")
         }
         let parameters: [String: String?] = [

@@ -53,7 +53,7 @@ extension AdminInvocation {
         }
         if plan.members.contains(where: { $0.action == .drop }) {
             print(
-                "Dropped members must never run on their data again. If they are only cut off, you get two clusters."
+                "Dropped members will be stopped when they return, and keep their data. While they are cut off from the survivors, they can still accept writes."
             )
         }
     }

@@ -16,6 +16,9 @@ extension AdminInvocation {
                 "\(status.health): \(leader), \(status.healthyVoters) of \(status.voters) voters healthy, "
                     + "failure tolerance \(status.failureTolerance), revision \(status.revision)"
             )
+            if status.health == "split" {
+                print("a second cluster accepts writes too; synod admin doctor names its servers")
+            }
             for alarm in status.alarms {
                 print("alarm: \(alarm.alarm) on \(printable(alarm.member))")
             }
@@ -35,7 +38,7 @@ extension AdminInvocation {
                     ]
                 })
         }
-        return status.health == "unavailable" ? 1 : 0
+        return status.health == "unavailable" || status.health == "split" ? 1 : 0
     }
 
     private static func age(of unixSeconds: Int) -> String {

@@ -20,6 +20,8 @@ package protocol AdminHost: Sendable {
     func check(_ request: MigrationCheckRequest) async throws -> (findings: [Finding], notes: [String])
     /// Removes this member from the cluster and makes it exit.
     func leave() async throws
+    /// Stops this member and the others for good, because the cluster's standby has taken over.
+    func stopForPromotedStandby(at address: String)
     /// Nil while the member knows a leader.
     var logPosition: LogPosition? { get }
     /// Restarts the member, which then joins the survivor at these peer URLs, or forces a new cluster if there are none.
@@ -53,8 +55,8 @@ package struct MemberConfiguration: Sendable {
     package var trialRestoreFailure: String?
     /// A backup with a higher revision than a later state of this cluster.
     package var backupBeforeLoss: String?
-    /// The ID of a running member of a separate cluster that has the same cluster ID.
-    package var separatePeer: UInt64?
+    /// The servers of other clusters that the member has heard from in the last few seconds.
+    package var conflicts: [ConflictingServer] = []
     /// When the member began to archive changes; 0 before that.
     package var archiveStartUnixSeconds: Int = 0
     /// Whether the scheduled backups are saved inside the data directory.
@@ -65,4 +67,9 @@ package struct MemberConfiguration: Sendable {
     package init() {}
 
     var recordsHistory: Bool { historyBytes > 0 }
+
+    /// Whether the member's server is running, but in another cluster.
+    func isInSeparateCluster(_ member: ServiceMember) -> Bool {
+        conflicts.contains { $0.label == "\"\(member.name)\"" || $0.label == member.hexadecimalID }
+    }
 }

@@ -71,7 +71,7 @@ package final class AdminServer: Sendable {
     {
         let route: AdminRoute = try AdminRoute.find(head)
         var arguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
-        arguments.body = body
+        (arguments.body, arguments.clientAddress) = (body, client.origin.address)
         var event = AuditEvent(
             api: "admin", action: route.path + arguments.summary, address: client.origin.address)
         do {

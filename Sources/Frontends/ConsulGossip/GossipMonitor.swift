@@ -81,7 +81,7 @@ actor GossipMonitor {
         settled = registrations.isEmpty && doubted.isEmpty ? (version, index) : nil
 
         let names: [String] = server.status.members.map(\.name)
-        for member in members where member.status == .failed && admission.isOwnServer(member) {
+        for member in members where member.status == .failed && admission.hasClusterID(member) {
             if !names.contains(member.name) { host.forceLeave(member.name, prunes: false) }
         }
         let batch = Array(

@@ -4,8 +4,8 @@ import TextForms
 
 /// A sample of HashiCorp's client agents, through which a server finds their pool after a restart or a cutover.
 ///
-/// The catalog's addresses are not used for this. A cluster that was restored from a snapshot for a test would otherwise
-/// contact the agents of the original.
+/// Only a promoted standby and a recovered cluster take them from the catalog. A cluster that was restored from a snapshot
+/// for a test would otherwise contact the agents of the original.
 package struct GossipSeeds: Equatable, Sendable {
     private static let maxCount: Int = 64
 

@@ -1,3 +1,4 @@
+import ConsulWire
 import Coordination
 import NIOCore
 
@@ -7,6 +8,8 @@ package protocol GossipServer: Sendable {
     typealias AgentNode = (node: CatalogNode, check: CatalogCheck)
 
     var status: ServiceStatus { get }
+    /// Nil if the server does not know it.
+    var formation: ClusterFormation? { get }
     var nodeName: String { get }
     var datacenter: String { get }
     var usesACLs: Bool { get }

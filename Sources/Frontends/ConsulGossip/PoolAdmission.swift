@@ -3,9 +3,15 @@ import Serf
 /// Decides which members may share a gossip pool with a server.
 ///
 /// A client agent sends its requests to any live server of its pool. With servers of two clusters in one pool, two clients
-/// could hold the same lock. So a server joins no such pool, and leaves one that becomes such a pool.
+/// could hold the same lock. So a server joins no such pool, and leaves one that becomes such a pool. The one exception is a
+/// recovered cluster, which takes the pool over from the cluster that it replaces.
 package struct PoolAdmission: Sendable {
     package static let clusterTag: String = "synod_cluster"
+    /// Servers of release 0.5 have neither of these two.
+    static let formationTag: String = "synod_formation"
+    static let predecessorsTag: String = "synod_replaces"
+    /// All tags of a member must fit into 512 bytes.
+    private static let maxTaggedPredecessors: Int = 4
 
     var datacenter: String = ""
     var cluster: String = ""
@@ -14,16 +20,49 @@ package struct PoolAdmission: Sendable {
     var ownAddresses: [String: SerfAddress] = [:]
     /// The node IDs of the servers that a cutover has just stopped, which the agents have not noticed yet.
     var fencedIDs: [String] = []
+    /// The nonces of this cluster's formation and of those that it has replaced, in hexadecimal.
+    var formation: String?
+    var predecessors: [String] = []
+    var memberNames: [String] = []
 
-    func isOwnServer(_ member: SerfMember) -> Bool { member.tags[Self.clusterTag] == cluster }
+    /// The tags that identify this server's cluster.
+    var tags: [String: String] {
+        var tags: [String: String] = [Self.clusterTag: cluster]
+        tags[Self.formationTag] = formation
+        if !predecessors.isEmpty {
+            tags[Self.predecessorsTag] = predecessors.prefix(Self.maxTaggedPredecessors).joined(separator: ",")
+        }
+        return tags
+    }
 
-    func isFenced(_ member: SerfMember) -> Bool {
-        member.isServer && fencedIDs.contains(member.nodeID) && !ownAddresses.values.contains(member.address)
+    func hasClusterID(_ member: SerfMember) -> Bool { member.tags[Self.clusterTag] == cluster }
+
+    func isOwnServer(_ member: SerfMember) -> Bool {
+        guard hasClusterID(member) else { return false }
+        guard let formation, let theirs: String = member.tags[Self.formationTag] else {
+            // A server of release 0.5 may be one that a recovery has dropped.
+            return predecessors.isEmpty || memberNames.contains(member.name)
+        }
+        return theirs == formation
+    }
+
+    /// Whether the member's cluster has replaced this one by a recovery.
+    func isSuccessor(_ member: SerfMember) -> Bool {
+        let replaced: [Substring] = member.tags[Self.predecessorsTag, default: ""].split(separator: ",")
+        return hasClusterID(member) && replaced.contains { String($0) == formation }
+    }
+
+    /// Whether a cutover or a recovery has replaced the server. It has stopped, or leaves when it sees this one.
+    func isReplaced(_ member: SerfMember) -> Bool {
+        let isOfPredecessor: Bool =
+            hasClusterID(member) && predecessors.contains(member.tags[Self.formationTag, default: ""])
+        return member.isServer && (isOfPredecessor || fencedIDs.contains(member.nodeID))
+            && !ownAddresses.values.contains(member.address)
     }
 
     func foreignServer(among members: [SerfMember]) -> SerfMember? {
         members.first {
-            $0.isRunning && $0.isServer && !isOwnServer($0) && !isFenced($0)
+            $0.isRunning && $0.isServer && !isOwnServer($0) && !isReplaced($0)
                 && !ownAddresses.values.contains($0.address)
         }
     }

@@ -1,3 +1,4 @@
+import ConsulWire
 import Coordination
 import NIOCore
 import Serf
@@ -17,6 +18,8 @@ actor PoolPresence {
     private let warn: @Sendable (String) -> Void
 
     private var remembered: GossipSeeds
+    /// The agents of the cluster that this one has replaced. Nil until the catalog has been searched for them.
+    private var inherited: GossipSeeds?
     /// The entries of `retry_join` that have not answered yet.
     private var unjoined: Set<SerfHost.Target> = []
     /// Members of the pool that this server has left because of another cluster, with that cluster's server first.
@@ -48,17 +51,24 @@ actor PoolPresence {
             let own: ServiceMember = status.members.first(where: { $0.id == status.memberID })
         else { return }
         var admission: PoolAdmission = pool.admission.withLock { $0 }
-        let fenced: [String] = fencedIDs()
+        let (fenced, names): ([String], [String]) = (fencedIDs(), status.members.map(\.name))
         guard
             exchange(&reviewedVersion, with: host.version) != host.version || !host.isMember
-                || fenced != admission.fencedIDs
+                || fenced != admission.fencedIDs || names != admission.memberNames
         else { return }
         let members: [SerfMember] = host.members
         (admission.datacenter, admission.fencedIDs) = (server.datacenter, fenced)
         admission.cluster = String(status.clusterID, radix: 16)
+        admission.memberNames = names
+        if let formation: ClusterFormation = server.formation {
+            admission.formation = String(formation.nonce, radix: 16)
+            admission.predecessors = formation.predecessors.map { String($0, radix: 16) }
+        }
         for member in members where admission.isOwnServer(member) {
             admission.ownAddresses[member.name] = member.isRunning ? member.address : nil
         }
+        // The survivor of a recovery keeps its address.
+        for member in members where admission.isSuccessor(member) { admission.ownAddresses[member.name] = nil }
         admission.ownAddresses[server.nodeName] = address
         pool.admission.withLock { $0 = admission }
         guard host.isMember else { return enter(as: own, admission) }
@@ -70,7 +80,7 @@ actor PoolPresence {
             contested = ([foreign] + agents).map(\.address.target)
             return host.leave()
         }
-        for member in members where member.status != .left && admission.isFenced(member) {
+        for member in members where member.status != .left && admission.isReplaced(member) {
             host.declareStopped(member.name)
         }
     }
@@ -83,7 +93,8 @@ actor PoolPresence {
             "role": "consul", "segment": "", "vsn": "2", "vsn_min": "2", "vsn_max": "3", "raft_vsn": "3",
             "bootstrap": "1",
         ]
-        (tags["dc"], tags[PoolAdmission.clusterTag]) = (admission.datacenter, admission.cluster)
+        tags.merge(admission.tags) { (_: String, new: String) in new }
+        tags["dc"] = admission.datacenter
         tags["id"] = MemberNodes.registration(of: own, isThere: true).node.id
         (tags["port"], tags["build"]) = ("\(settings.serverPort)", MemberNodes.version + ":")
         tags["acls"] = server.usesACLs ? "1" : "0"
@@ -116,6 +127,7 @@ actor PoolPresence {
     func connect() async {
         guard contested.isEmpty else { return await reviewContestedPool() }
         guard host.isMember else { return }
+        if inherited == nil { inherited = await inheritedAgents() }
         let targets: Set<SerfHost.Target> = missingTargets()
         if targets != backoff.targets { backoff = (targets, 0, .distantPast) }
         guard backoff.next <= .now() else { return }
@@ -139,6 +151,23 @@ actor PoolPresence {
         }
     }
 
+    /// HashiCorp's agents use their `retry_join` only when they start, so a promoted standby or a recovered cluster has to
+    /// contact them. The catalog does not have their gossip ports, so this assumes that of the server.
+    private func inheritedAgents() async -> GossipSeeds? {
+        let isRecovered: Bool = server.formation?.predecessors.isEmpty == false
+        let links: StandbyLinks? = server.readUnlessStopped { try StandbyLinks(from: $0) }
+        guard isRecovered || links?.isPromoted == true else { return links.map { _ in GossipSeeds([]) } }
+        guard let index: Int64 = server.readUnlessStopped({ try CatalogReader($0).checksIndex() }) else {
+            return nil
+        }
+        return await server.scanAgentNodes(hasChecks: index > 0, on: host.loop) {
+            (agents: [GossipServer.AgentNode], _: CatalogReader) -> GossipSeeds in
+            let all: [GossipServer.AgentNode] = agents.filter { $0.check.isFromGossip }
+            let passing: [GossipServer.AgentNode] = all.filter { $0.check.status == CatalogCheck.passing }
+            return GossipSeeds((passing.isEmpty ? all : passing).map { ($0.node.name, $0.node.address) })
+        }
+    }
+
     private func missingTargets() -> Set<SerfHost.Target> {
         let members: [SerfMember] = host.members
         let running = Set(members.filter(\.isRunning).map(\.name))
@@ -151,8 +180,10 @@ actor PoolPresence {
             let migrated: GossipSeeds? = try MigrationRecord.read(from: view).map {
                 try GossipSeeds(of: $0, in: catalog)
             }
-            return try remembered.missing(from: known, in: catalog)
-                + (migrated?.missing(from: known, in: catalog) ?? [])
+            let samples: [GossipSeeds?] = [remembered, migrated, inherited]
+            return try samples.flatMap { (seeds: GossipSeeds?) -> [String] in
+                try seeds?.missing(from: known, in: catalog) ?? []
+            }
         }
         return unjoined.union((servers + (agents ?? [])).map(pool.settings.target)).subtracting([
             address.target

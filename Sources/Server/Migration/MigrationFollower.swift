@@ -15,6 +15,7 @@ package final class MigrationFollower: Sendable {
     private static let idleInterval: Duration = .milliseconds(200)
 
     private let server: Mutex<Server?> = Mutex(nil)
+    private let notifier: Mutex<PromotionNotifier?> = Mutex(nil)
 
     package init() {}
 
@@ -25,6 +26,9 @@ package final class MigrationFollower: Sendable {
     /// - Parameter consul: this member's settings, which must suit a Consul source.
     package func start(on started: Server, consul: ConsulSettings, quorum: SourceQuorum, log: Reporter) {
         server.withLock { $0 = started }
+        let created = PromotionNotifier(started, log: log)
+        notifier.withLock { $0 = created }
+        created.start()
         Task {
             while server.withLock({ $0 != nil }) {
                 if (try? work(of: started)) != nil {
@@ -39,7 +43,10 @@ package final class MigrationFollower: Sendable {
     }
 
     /// It does not wait, because the source may not respond.
-    package func stop() { server.withLock { $0 = nil } }
+    package func stop() {
+        server.withLock { $0 = nil }
+        notifier.withLock { $0.take() }?.stop()
+    }
 
     /// Nil unless this member has something to do.
     private func work(of started: Server) throws -> MigrationRecord? {

@@ -27,6 +27,7 @@ package enum StandbySeed {
         (record.source, record.phase, record.isSeed) = (source, .following, true)
         // The secret replaces the administrator's password.
         (record.source.user, record.source.passwordFile, record.source.secret) = ("", "", attached.secret)
+        record.accessVersion = attached.secret
         record.sourceClusterID = UInt64(attached.clusterID, radix: 16) ?? 0
         do {
             return try Restoration.restore(options) { (receive: @escaping ([UInt8]) throws -> Void) in

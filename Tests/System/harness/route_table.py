@@ -383,7 +383,7 @@ ADMIN_API = {
     **requests(ADMINS, "POST", """undo members/add members/update members/promote members/remove leader/transfer recover
         settings/set settings/reset alarms/clear compact defrag log-level migration/start migration/verify migration/cutover
         migration/abort migration/retire migration/report standby/attach standby/acknowledge standby/fence standby/release
-        standby/detach"""),
+        standby/detach standby/promoted"""),
 }
 
 #: request: (audience, query). Each is sent for each of the application's logins. `$api` is the API of that login, `$key`,

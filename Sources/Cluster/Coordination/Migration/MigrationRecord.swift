@@ -117,7 +117,7 @@ package struct MigrationRecord: CodedMessage {
     package var isSeed: Bool = false
     /// Clients see it in place of this cluster's own ID; 0 if the source has none.
     package var sourceClusterID: UInt64 = 0
-    /// Changes whenever the source's users or ACLs do.
+    /// Changes whenever the source's users or ACLs do. A standby has its `keptSecret` here.
     package var accessVersion: String = ""
     package var report = MigrationReport()
     package var request = MigrationRequest()

@@ -22,7 +22,7 @@ extension AdminServer {
         do { return try SurvivorReport(json: await perform(.survivorReport, on: member)) } catch
             where AdminFailure(error).status == 503
         {
-            guard ClusterSurvey.showsSeparateCluster(AdminFailure(error).message) else { return nil }
+            guard host.configuration.isInSeparateCluster(member) else { return nil }
             throw AdminFailure.conflict(
                 "\(member.label) is running in a separate cluster, so both would accept writes after a recovery. "
                     + ClusterSurvey.separateClusterRemedy)

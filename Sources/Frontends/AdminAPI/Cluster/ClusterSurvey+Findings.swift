@@ -31,13 +31,8 @@ extension ClusterSurvey {
         entry.error?.lowercased().firstRange(of: "certificate") != nil
     }
 
-    /// Whether a request has failed because the peer has this cluster's ID but another history.
-    static func showsSeparateCluster(_ error: String?) -> Bool {
-        error?.firstRange(of: "bootstrapped separately") != nil
-    }
-
     static let separateClusterRemedy: String =
-        "Stop one of the two clusters, and start its members empty. After a recovery, stop the members that it has dropped; see docs/operations/disaster.md."
+        "Take a backup of both clusters, choose the one to keep, and stop the other. See docs/operations/lifecycle.md."
 
     /// Only a quorum can give a vote back, so neither waiting nor starting a member helps then.
     private var hasTooFewVotes: Bool { status.leaderID == 0 && !isMajority(members) }
@@ -47,7 +42,7 @@ extension ClusterSurvey {
 
     /// Disaster recovery loses writes, so it is suggested only if no majority is known to be running.
     private var quorumRemedy: String {
-        if members.contains(where: { Self.showsSeparateCluster($0.error) }) {
+        if members.contains(where: \.isInSeparateCluster) {
             return "Start no other member until you have chosen which cluster to keep."
         }
         if hasTooFewVotes, !status.membersWithoutVote.isEmpty { return Self.tooFewVotesRemedy }
@@ -113,7 +108,7 @@ extension ClusterSurvey {
 
     private func finding(aboutUnreachable entry: Member) -> Finding {
         let (name, own): (String, String) = (entry.member.label, label(of: status.memberID))
-        if Self.showsSeparateCluster(entry.error) {
+        if entry.isInSeparateCluster {
             return Finding(
                 .error, "second-cluster",
                 "\(name) is running, but in another cluster than \(own): one of them was recovered or bootstrapped again.",

@@ -11,6 +11,10 @@ struct ClusterSurvey: Sendable {
         var error: String?
         /// Whether it has reported, or at least sends heartbeats to the member that asks.
         var isReachable: Bool = true
+        /// Whether its server is running, but in another cluster.
+        var isInSeparateCluster: Bool = false
+
+        var reportsSplit: Bool { report?.findings.contains { $0.check == "split" } == true }
 
         var areFilesMissing: Bool { report?.findings.contains { $0.check == "files-missing" } == true }
 
@@ -92,12 +96,18 @@ struct ClusterSurvey: Sendable {
         status.members.first { $0.id == id }?.label ?? String(id, radix: 16)
     }
 
-    var json: JSONValue {
+    private var summary: String {
+        guard hasQuorum else { return "unavailable" }
+        if members.contains(where: \.reportsSplit) { return "split" }
         let isDegraded: Bool =
             !status.alarms.isEmpty || health.healthyVoters < health.voters
             || members.contains { $0.report == nil || $0.isAtRisk } || !brokenLinks.isEmpty
-        return AdminStatus(
-            health: hasQuorum ? (isDegraded ? "degraded" : "healthy") : "unavailable",
+        return isDegraded ? "degraded" : "healthy"
+    }
+
+    var json: JSONValue {
+        AdminStatus(
+            health: summary,
             clusterID: String(status.clusterID, radix: 16), member: label(of: status.memberID),
             leader: status.leaderID == 0 ? nil : label(of: status.leaderID),
             voters: health.voters, healthyVoters: health.healthyVoters,
@@ -150,6 +160,7 @@ extension AdminServer {
             entry.error = AdminFailure(error).message
             // A request needs a new connection, which can fail while the established ones replicate.
             entry.isReachable = await host.awaitHeartbeat(of: member.id)
+            entry.isInSeparateCluster = !entry.isReachable && host.configuration.isInSeparateCluster(member)
         }
         return entry
     }

@@ -23,7 +23,7 @@ package struct Finding: Equatable, AdminMessage {
 
     /// The checks whose errors stop writes or cost a voter. A cause comes before its consequences.
     static let availabilityChecks: [String] = [
-        "second-cluster", "files-missing", "disk-full", "store-quota", "alarm", "copied-directory",
+        "split", "second-cluster", "files-missing", "disk-full", "store-quota", "alarm", "copied-directory",
         "wal-repair", "wal-damage", "lost-vote",
         "partition", "member-down", "quorum",
     ]

@@ -4,7 +4,7 @@ import Coordination
 extension MemberReport {
     var findings: [Finding] {
         storageFaults + space + history + disk + certificates + listeners + backups + archive + backupLocation
-            + recoveryFindings + reverseConnections
+            + conflictFindings + recoveryFindings + reverseConnections
     }
 
     /// Two members that both depend on reverse connections cannot reach each other.

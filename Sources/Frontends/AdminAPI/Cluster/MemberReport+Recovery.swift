@@ -5,24 +5,10 @@ extension MemberReport {
     /// A history that its size has cut below this is of little use after a mistake.
     private static let minReachSeconds: Int = 3600
 
-    var recoveryFindings: [Finding] { formerMember + lostData + trialRestores + historyReach }
+    var recoveryFindings: [Finding] { lostData + trialRestores + historyReach }
 
     /// Facts that are no problem.
     var notes: [String] { trialNote + historyNote }
-
-    /// The survey reports a separate peer that is in the member list.
-    private var formerMember: [Finding] {
-        guard let id: UInt64 = configuration.separatePeer, !status.members.contains(where: { $0.id == id })
-        else { return [] }
-        return [
-            Finding(
-                .warning, "second-cluster",
-                "Member \(String(id, radix: 16)) of a separate cluster with the same ID is running, and calls \(name). "
-                    + "If that cluster has a quorum, both accept writes.",
-                remedy:
-                    "Stop the members that a recovery has dropped. The log of \(name) has their addresses.")
-        ]
-    }
 
     private var lostData: [Finding] {
         guard let backup: String = configuration.backupBeforeLoss else { return [] }

@@ -8,7 +8,7 @@ extension AdminServer {
         guard var record: MigrationRecord = try service.read({ try MigrationRecord.read(from: $0) }) else {
             throw AdminFailure.conflict("no migration has been started; run synod migrate start")
         }
-        record.source.secret = ""
+        record.removeSecrets()
         record.ensemble.removeTails()
         return EncodedMigration(record: String(decoding: Base64.encode(record.encoded), as: UTF8.self)).json
     }

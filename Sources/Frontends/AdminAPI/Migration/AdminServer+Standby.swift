@@ -51,6 +51,16 @@ extension AdminServer {
         return ["last": Int(try await propose(command))]
     }
 
+    /// It needs no quorum, because each member of a lost site must stop as soon as it returns.
+    func stopForPromotedStandby(_ arguments: AdminArguments) async throws -> JSONValue {
+        // A member that was down may not know that the standby has been detached. If it has a leader, it can find out.
+        for _ in 0..<10 where service.status.leaderID == 0 { try await Task.sleep(for: Self.pollInterval) }
+        if service.status.leaderID != 0 { try await catchUp() }
+        guard try attachedSlot().secret == arguments.standbySecret else { throw Self.notAttached }
+        host.stopForPromotedStandby(at: arguments.clientAddress)
+        return ["stopping": true]
+    }
+
     func standbyLog(_ arguments: AdminArguments) async throws -> JSONValue {
         let after = UInt64(try arguments.integer("after", in: 0...Int.max) ?? 0)
         for _ in 0..<(try arguments.flag("wait") ? 10 : 0) {

@@ -7,6 +7,7 @@ struct AdminArguments: Sendable {
     private let query: QueryParameters
     /// Who makes the request, for the change history.
     var client: ClientLabel = ClientOrigin.unknown.label
+    var clientAddress: String = ""
     var isFromLocalSocket: Bool = false
     var body: [UInt8] = []
     /// What a standby cluster has presented.

@@ -110,6 +110,7 @@ struct AdminRoute: Sendable {
             try await $0.changeStandby(.release, $1)
         },
         AdminRoute(.POST, "standby/detach", .replication) { try await $0.changeStandby(.detach, $1) },
+        AdminRoute(.POST, "standby/promoted", .replication) { try await $0.stopForPromotedStandby($1) },
     ]
 
     static func find(_ head: HTTPRequestHead) throws(AdminFailure) -> AdminRoute {

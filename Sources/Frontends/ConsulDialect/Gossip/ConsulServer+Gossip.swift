@@ -3,6 +3,7 @@ import NIOCore
 
 extension ConsulServer: GossipServer {
     package var status: ServiceStatus { service.status }
+    package var formation: ClusterFormation? { settings.formation() }
     package var nodeName: String { settings.nodeName }
     package var datacenter: String { settings.datacenter }
     package var usesACLs: Bool { settings.access.isOn }

@@ -59,6 +59,9 @@ struct AgentProtocolHandler: CallScoped {
         }
         report.servers = status.members.map { .init(name: $0.name, address: ConsulEndpoint.address(of: $0)) }
         report.formation = settings.formation()
+        if let links: StandbyLinks = try? endpoint.service.read({ try StandbyLinks(from: $0) }) {
+            report.formation?.links = links
+        }
         (report.datacenter, report.domain) = (settings.datacenter, settings.dns.domainText)
         (report.usesACLs, report.aclPolicy) = (settings.access.isOn, settings.access.policy)
         try store.read { (seen: SeenCatalog) in

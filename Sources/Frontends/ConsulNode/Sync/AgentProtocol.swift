@@ -109,15 +109,23 @@ package struct HeartbeatReport: Sendable {
 
     package init() {}
 
+    private static func hexadecimal(_ number: UInt64?) -> JSONValue {
+        .text(number.map { String($0, radix: 16) } ?? "")
+    }
+
     package var json: JSONValue {
-        .object([
+        let links: StandbyLinks = formation?.links ?? StandbyLinks()
+        let predecessors: [JSONValue] = (formation?.predecessors ?? []).map { Self.hexadecimal($0) }
+        return .object([
             "IsLeader": .flag(isLeader), "Leader": .text(leaderAddress),
             "Servers": .list(
                 servers.map { .object(["Name": .text($0.name), "Address": .text($0.address)]) }),
             "Datacenter": .text(datacenter), "Domain": .text(domain), "ACLs": .flag(usesACLs),
             "ACLPolicy": .text(aclPolicy), "ACLIndex": .number(aclIndex), "Node": .text(node.rawValue),
             "Reason": .text(reason), "NodeHasID": .flag(nodeHasID), "NodeIndex": .number(nodeIndex),
-            "Formation": .text(formation.map { String($0.nonce, radix: 16) } ?? ""),
+            "Formation": Self.hexadecimal(formation?.nonce), "Predecessors": .list(predecessors),
+            "Standby": Self.hexadecimal(links.standby), "Primary": Self.hexadecimal(links.primary),
+            "IsPromoted": .flag(links.isPromoted),
             "IsDeliberate": .flag(formation?.isDeliberate == true),
         ])
     }
@@ -137,9 +145,18 @@ extension HeartbeatReport {
         (leaderAddress, datacenter, domain) = (try text("Leader"), try text("Datacenter"), try text("Domain"))
         (aclPolicy, reason) = (try text("ACLPolicy"), try text("Reason"))
         (aclIndex, nodeIndex) = (try fields.number("ACLIndex") ?? 0, try fields.number("NodeIndex") ?? 0)
-        formation = UInt64(try text("Formation"), radix: 16).map {
-            ClusterFormation(nonce: $0, isDeliberate: flag("IsDeliberate"))
+        let predecessors: [UInt64] = fields.all("Predecessors").compactMap { (value: JSONValue) -> UInt64? in
+            guard case .text(let digits) = value else { return nil }
+            return UInt64(digits, radix: 16)
         }
+        var links = StandbyLinks()
+        links.standby = UInt64(try text("Standby"), radix: 16)
+        links.primary = UInt64(try text("Primary"), radix: 16)
+        links.isPromoted = flag("IsPromoted")
+        formation = UInt64(try text("Formation"), radix: 16).map {
+            ClusterFormation(nonce: $0, isDeliberate: flag("IsDeliberate"), predecessors: predecessors)
+        }
+        formation?.links = links
         servers = try fields.all("Servers").prefix(Self.maxServers).map(RequestFields.init).map {
             Server(name: try $0.text("Name") ?? "", address: try $0.text("Address") ?? "")
         }

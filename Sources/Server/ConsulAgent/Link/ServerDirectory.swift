@@ -77,7 +77,8 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
                     throw ServerFailure("cannot join \(routes[0].text): \(failure.reason)")
                 }
                 if case .current(let report) = health, let nonce: UInt64 = pin.nonce,
-                    report.formation?.nonce ?? nonce != nonce, polled.contains(where: \.isUsable)
+                    let formation: ClusterFormation = report.formation, formation.nonce != nonce,
+                    !pin.prefers(formation), polled.contains(where: \.isUsable)
                 {
                     throw ServerFailure(
                         "cannot join \(routes[0].text): it belongs to another cluster; \(Self.howToMove)")
@@ -164,6 +165,7 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
             }
             responses.append(probe(server))
         }
+        if pin.hasOtherSite { probeOtherSite() }
         checkQuorum()
         let over: EventLoopPromise<Void> = loop.makePromise()
         let timeout: Scheduled<Void> = loop.scheduleTask(in: Self.roundTimeout) { over.succeed() }
@@ -171,6 +173,22 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         over.futureResult.whenComplete { [self] _ in
             timeout.cancel()
             onRound()
+        }
+    }
+
+    /// A fenced primary goes on responding, so the agent would never hear of a cutover from its own servers alone.
+    private func probeOtherSite() {
+        let current: [RemoteServer] = polled
+        for server: RemoteServer in seeds.compactMap({ servers[$0] })
+        where !server.isAwaitingResponse && !current.contains(where: { $0 === server }) {
+            server.isAwaitingResponse = true
+            server.probe(as: node, headers: headers).whenSuccess { [self] (health: RemoteServer.Health) in
+                server.isAwaitingResponse = false
+                guard case .current(let report) = health, !report.leaderAddress.isEmpty,
+                    let formation: ClusterFormation = report.formation, pin.prefers(formation)
+                else { return }
+                record(health, of: server)
+            }
         }
     }
 
@@ -206,6 +224,12 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
         let address: String = server.routes[0].text
         switch pin.onResponse(from: report.formation, hasLeader: !report.leaderAddress.isEmpty) {
         case .own: return health
+        case .followed:
+            leaveFormerCluster()
+            log.warn(
+                "switched to another cluster, that of the server at \(address), because it has replaced this agent's "
+                    + "cluster or is its primary")
+            return health
         case .switched:
             log.warn(
                 "switched to another cluster, that of the server at \(address), because this agent's cluster has been "
@@ -219,6 +243,17 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
                 )
             }
             return .foreign
+        }
+    }
+
+    /// Its servers may still respond, and hold open reads whose results would be outdated.
+    private func leaveFormerCluster() {
+        for server: RemoteServer in servers.values {
+            guard let formation: ClusterFormation = server.report?.formation, formation.nonce != pin.nonce else {
+                continue
+            }
+            server.health = .foreign
+            server.disconnect(reason: "the server's cluster has been replaced")
         }
     }
 

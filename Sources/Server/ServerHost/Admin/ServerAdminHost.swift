@@ -5,6 +5,7 @@ import CommandSupport
 import ConsulDialect
 import Coordination
 import Glibc
+import Lifecycle
 import Migration
 import NIOPosix
 import Runtime
@@ -41,6 +42,7 @@ struct ServerAdminHost: AdminHost {
         configuration.backupFailure = backups.failure
         configuration.trialRestoreFailure = backups.trialFailure
         configuration.backupBeforeLoss = backups.backupBeforeLoss
+        configuration.conflicts = server.conflicts.map(Self.describe)
         configuration.archiveFailure = backups.archiveFailure
         configuration.archiveStartUnixSeconds = backups.archiveStartUnixSeconds
         configuration.backsUpIntoDataDirectory =
@@ -52,6 +54,16 @@ struct ServerAdminHost: AdminHost {
     }
 
     var servedAPIs: [String] { doors.summaries(of: server).map(\.name) }
+
+    private static func describe(_ conflict: Conflict) -> ConflictingServer {
+        let kind: ConflictingServer.Kind =
+            switch conflict.kind {
+            case .split: .split
+            case .outnumbered: .outnumbered
+            case .staleServer: .stale
+            }
+        return ConflictingServer(kind, label: conflict.server, address: conflict.address)
+    }
 
     private static func absolute(_ path: String) -> String {
         guard let resolved: UnsafeMutablePointer<CChar> = realpath(path, nil) else { return path }
@@ -82,6 +94,8 @@ struct ServerAdminHost: AdminHost {
     }
 
     func leave() async throws { try await NIOThreadPool.singleton.runIfActive { try server.leave() } }
+
+    func stopForPromotedStandby(at address: String) { server.stopForPromotedStandby(at: address) }
 
     var logPosition: LogPosition? { server.options.control.logPosition }
 

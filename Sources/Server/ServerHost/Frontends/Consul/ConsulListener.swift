@@ -119,7 +119,9 @@ struct ConsulListener: FrontDoor {
             port(clients?.localAddresses), port(secureClients?.localAddresses), port(names?.localAddresses)
         )
         configured.formation = { [member = service as? Server] in
-            member?.clusterIdentity.map { ClusterFormation(nonce: $0.formation, isDeliberate: $0.isDeliberate) }
+            member?.clusterIdentity.map {
+                ClusterFormation(nonce: $0.formation, isDeliberate: $0.isDeliberate, predecessors: $0.predecessors)
+            }
         }
         let hasListener: Bool = clients != nil || secureClients != nil || names != nil
         configured.localAgent = hasListener ? try await makeAgent() : nil
