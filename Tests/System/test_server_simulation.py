@@ -92,6 +92,22 @@ def test_clients_notice_servers_that_form_separate_clusters(simulate):
     assert re.search("was confirmed|has forked|two holders|has the token|was refused|has ended .* early", output), output
 
 
+@pytest.mark.parametrize(
+    ("procedure", "event"),
+    [
+        ("revert", "has forgotten votes"),
+        ("start-over", "belongs to another cluster .* reports no quorum"),
+        ("drill", "Both clusters have a quorum"),
+        ("recover", "has been replaced by the one that synod admin recover made"),
+        ("second-cluster", "was bootstrapped by wiped members"),
+    ],
+)
+def test_a_stale_server_meets_the_cluster(simulate, procedure, event):
+    """A procedure whose servers never noticed each other would pass whatever the rules are."""
+    options = [f"--procedures={procedure}", "--servers=3", "--length=1", "--trace"]
+    assert any(re.search(event, simulate(*options, f"--seed={seed}")) for seed in range(1, 11))
+
+
 # With these, about one seed in twenty cuts a voter off for long enough that the leader removes it.
 JOINS_WITH_REMOVAL = [
     "--procedures=join", "--servers=3", "--length=1", "--server-flag=--cluster-size=3",

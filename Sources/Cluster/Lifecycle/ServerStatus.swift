@@ -47,8 +47,13 @@ package struct ServerStatus: Hashable, Sendable {
         cluster.isBootstrapped && hasOnlyVoters(of: other) && !other.hasOnlyVoters(of: self)
     }
 
+    /// A forced copy keeps the ID of the member that it was copied from, so the address must be the same too.
     private func hasOnlyVoters(of other: ServerStatus) -> Bool {
-        members.allSatisfy { $0.isLearner || other.lists($0, of: self) }
+        members.allSatisfy { (voter: Roster.Entry) in
+            voter.isLearner
+                || other.lists(voter, of: self)
+                    && other.members.contains { AddressChange.haveSameAddresses($0.peerURLs, voter.peerURLs) }
+        }
     }
 
     /// The ID of an initial member is derived from its peer URLs and the token. A member that has joined later has another.

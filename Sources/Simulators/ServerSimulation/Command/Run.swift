@@ -22,6 +22,7 @@ import Glibc
             World.trace("procedure: \(procedure.rawValue)")
             await site.perform(procedure)
             await site.awaitHealth()
+            await site.meetOtherClusters()
         }
         await site.expectWALsToRotate()
         await site.workload.expectWatchersToCatchUp()

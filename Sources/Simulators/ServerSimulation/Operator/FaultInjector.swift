@@ -31,6 +31,13 @@ import CSimulatedLibc
         end(after: span, with: isOneWay ? drop(machines.map { (client, $0) }) : cut(client, from: machines))
     }
 
+    /// Runs servers of another cluster.
+    func switchOn(_ servers: [ServerUnit], for span: TimeSpan) {
+        World.trace("fault: \(servers.map(\.name).joined(separator: ", ")) of another cluster for \(span)")
+        for server: ServerUnit in servers { server.start() }
+        end(after: span) { for server: ServerUnit in servers { server.kill() } }
+    }
+
     private func end(after span: TimeSpan, with repair: @escaping @Simulated () -> Void) {
         count += 1
         repairs[count] = repair

@@ -27,11 +27,13 @@ enum Procedure: String, CaseIterable, Sendable {
     case lateEvent = "late-event"
     case abortedRequests = "aborted-requests"
     case slowNetwork = "slow-network"
+    case revert, drill
+    case startOver = "start-over"
 
     var losesData: Bool {
         [
             .readError, .bitFlip, .lostWrites, .lostWAL, .wipe, .rollback, .replace, .deadVoter,
-            .secondCluster, .forkedLog,
+            .secondCluster, .forkedLog, .revert,
         ].contains(self)
     }
 
@@ -39,7 +41,7 @@ enum Procedure: String, CaseIterable, Sendable {
         [
             .requests, .faults, .powerFailure, .clientCrash, .clientOutage, .blockedOutput, .fullDisk,
             .failedSync, .unmountedWAL, .join, .restart, .undo, .restore, .keptRevisions, .standby,
-            .largeDeletion, .abortedRequests, .lateEvent,
+            .largeDeletion, .abortedRequests, .lateEvent, .drill,
         ].contains(self)
     }
 }
@@ -88,6 +90,9 @@ extension Site {
         case .lateEvent: await delayLastEvent()
         case .abortedRequests: await abortRequests()
         case .slowNetwork: await delayPeerTraffic()
+        case .revert: await revertMachine()
+        case .drill: await rehearseRecovery()
+        case .startOver: await startOver()
         }
     }
 }

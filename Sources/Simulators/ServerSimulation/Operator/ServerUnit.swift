@@ -4,6 +4,15 @@ import Glibc
 
 /// A server on its machine, under a supervisor that restarts it as systemd does.
 @Simulated final class ServerUnit {
+    /// A process with its memory. Its files stay on the machine under other names.
+    struct Snapshot {
+        fileprivate let guest: Guest
+        fileprivate let files: [String]
+        fileprivate let mayBootstrapAlone: Bool
+    }
+
+    /// What a server keeps on its machine.
+    static let files: [String] = ["data", AuditChecker.fileName]
     static let (peerPort, metricsPort, adminPort): (UInt64, UInt64, UInt64) = (2380, 2381, 2383)
 
     let machine: Machine
@@ -14,6 +23,13 @@ import Glibc
     var peerScheme: String = "http"
     /// Whether its disk gives it a reason to exit. Any other exit that the operator has not asked for fails the run.
     var mayExit: Bool = false
+    /// Whether it belongs to a cluster that the operator has replaced, or that wiped servers have bootstrapped. Nothing else
+    /// excuses an exit in favor of another cluster.
+    var mayBeReplaced: Bool = false {
+        didSet { hasGivenWay = false }
+    }
+    /// Whether it has exited in favor of another cluster.
+    private(set) var hasGivenWay: Bool = false
     /// What the operator does before the next start if the server exits with this message.
     var remedy: (message: String, apply: @Simulated () -> Void)?
     /// Whether the supervisor keeps it running.
@@ -63,15 +79,21 @@ import Glibc
             }
             if line.contains("removing the dead voter") { deadVoterRemovals.append(World.now) }
             guard !hasReportedReady, line.contains("ready to serve client requests") else { return }
+            if hasGivenWay { World.fail("\(name) serves again after it has stopped for another cluster") }
             hasReportedReady = true
             readiness.signal()
         }
         started.onExit = { [self] exit in
             guest = nil
+            let givesWay: Bool = exit == .code(1) && started.output.contains("the other cluster lacks")
+            if givesWay, !mayBeReplaced {
+                World.fail("\(name) has stopped for a cluster that has not replaced its own:\n  \(started.lastLines)")
+            }
+            hasGivenWay = hasGivenWay || givesWay
             guard isEnabled, exit != .killed else { return }
             if let remedy, started.output.contains(remedy.message) {
                 remedy.apply()
-            } else if exit != .restart, !mayExit {
+            } else if exit != .restart, !mayExit, !givesWay {
                 World.fail("\(name) has exited with \(exit):\n  \(started.lastLines)")
             }
             World.schedule(at: World.now + (exit == .restart ? .zero : .seconds(5))) { self.resume() }
@@ -123,6 +145,34 @@ import Glibc
         isEnabled = false
         guest?.send(SIM_SIGNAL, a: UInt64(SIGTERM))
         await World.expect("\(name) stops on SIGTERM", within: .seconds(30)) { guest == nil }
+    }
+
+    /// Keeps the process as it is, and starts the next one on a copy of its files.
+    func saveAndRestart() -> Snapshot {
+        guard let saved: Guest = guest else { World.fail("\(name) is not running") }
+        World.trace("\(name) is saved with its memory")
+        let snapshot = Snapshot(
+            guest: saved, files: machine.names(in: ".").filter { Self.files.contains($0) },
+            mayBootstrapAlone: mayBootstrapAlone)
+        saved.suspend()
+        for file: String in snapshot.files {
+            // The saved process has the original files open.
+            machine.move(file, to: "saved-" + file)
+            machine.copy("saved-" + file, to: file)
+        }
+        guest = nil
+        start()
+        return snapshot
+    }
+
+    /// The saved process continues on its own files, in place of the present one.
+    func revert(to snapshot: Snapshot) {
+        guest?.kill()
+        World.trace("\(name) is reverted with its memory")
+        for file: String in snapshot.files { machine.move("saved-" + file, to: file) }
+        (guest, mayBootstrapAlone, hasReportedReady) = (snapshot.guest, snapshot.mayBootstrapAlone, true)
+        starts += 1
+        snapshot.guest.wake()
     }
 
     func stop() async { if World.random.coin() { kill() } else { await terminate() } }

@@ -69,9 +69,8 @@ extension Site {
             await World.wait(.seconds(3))
         }
         let earliest: [ListChecker.Knowledge] = await knowledge(at: survivors[0])
-        for server: ServerUnit in servers where !survivors.contains(where: { $0 === server }) {
-            server.kill()
-        }
+        let lost: [ServerUnit] = servers.filter { server in !survivors.contains { $0 === server } }
+        for server: ServerUnit in lost { server.kill() }
         faults.endAll()
         await World.wait(.seconds(5))
         for server: ServerUnit in survivors {
@@ -83,6 +82,7 @@ extension Site {
         workload.rewind(between: earliest, and: workload.knowledge)
         // A power failure can end the command after the recovery has begun. `rebuild` checks the result.
         await World.random.element(survivors).admin("recover", "--yes", orFind: "has a leader")
+        leaveBehind(lost, areReplaced: true)
         await rebuild(from: survivors)
     }
 }

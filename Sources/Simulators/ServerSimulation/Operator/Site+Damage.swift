@@ -58,6 +58,17 @@ extension Site {
         }
     }
 
+    /// A machine is saved with its memory, its server restarts, and the machine is later reverted, as after a failed upgrade.
+    func revertMachine() async {
+        let server: ServerUnit = anyServer()
+        let snapshot: ServerUnit.Snapshot = server.saveAndRestart()
+        await disturbSometimes()
+        await awaitHealth()
+        // The revert is safe only if a reachable peer knows better. A member records the others' votes about once a second.
+        await World.wait(.seconds(3))
+        await restart(server, amidOutages: true) { server.revert(to: snapshot) }
+    }
+
     /// The disk drops the last writes to the WAL without a trace.
     func loseLastWrites() async {
         let server: ServerUnit = anyServer()

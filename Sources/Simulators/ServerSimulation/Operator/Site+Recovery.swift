@@ -67,6 +67,7 @@ extension Site {
         }
         await stopEverything()
         workload.rewind(between: earliest, and: workload.knowledge)
+        if !areReplaced { leaveBehind(lost, areReplaced: false) }
         await forceNewCluster(from: survivor)
     }
 
@@ -91,6 +92,7 @@ extension Site {
             await stopEverything()
             workload.rewind(between: earliest, and: workload.knowledge)
             await standby.run(cutover + ["--force"], orFind: done)
+            leaveBehind(servers, areReplaced: true)
         } else {
             // The clients keep writing to the primary, which must acknowledge nothing that the standby lacks.
             await standby.run(cutover, orFind: done)
@@ -179,7 +181,7 @@ extension Site {
         while servers.count < plan.size { addServer() }
     }
 
-    private func takeBackup() async {
+    func takeBackup() async {
         let (server, path): (ServerUnit, String) = (anyServer(), "../\(backups.count).backup")
         let earliest: [ListChecker.Knowledge] = await knowledge(at: server)
         let command: [String] = (World.random.coin() ? ["admin"] : []) + ["backup", path, "--data-dir=data"]

@@ -8,10 +8,10 @@ extension Site {
         guard let server: ServerUnit = servers.first(where: \.mayBootstrapAlone) else { return }
         await server.stop()
         server.machine.remove("data")
-        server.mayExit = true
+        server.mayBeReplaced = true
         let partition: TimeSpan = World.span(milliseconds: 4000...12_000)
         faults.inject(.partition, at: server, in: self, for: partition)
-        // TCP and the peers both back off, so the first contact takes a few seconds.
+        // TCP and the peers both back off, so the first contact takes a few seconds. Two election timeouts follow it.
         for client: Machine in workload.machines {
             faults.cutOff(client, from: [server], for: partition + .seconds(10))
         }
@@ -20,6 +20,7 @@ extension Site {
         _ = await workload.isServed(by: server.machine)
         server.kill()
         server.machine.remove("data")
+        server.mayBeReplaced = false
         server.start()
     }
 

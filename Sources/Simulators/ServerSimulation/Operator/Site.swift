@@ -15,6 +15,10 @@ import Automata
     var backups: [Backup] = []
     /// The names of servers that were turned off for good while they may have been joining. They can remain as learners.
     var interruptedJoins: [String] = []
+    /// The clusters that the latest procedure has left behind.
+    var unmetClusters: [OtherCluster] = []
+    /// Those of earlier procedures.
+    var otherClusters: [OtherCluster] = []
     var hasRunScripts: Bool = false
     var hasPreferredLeader: Bool = false
     private var serverCount: Int = 0
@@ -45,8 +49,8 @@ import Automata
         return server
     }
 
-    func bootstrap() async {
-        servers = (0..<plan.size).map { _ in newServer() }
+    func bootstrap(reusing emptied: [ServerUnit] = []) async {
+        servers = emptied + (emptied.count..<plan.size).map { _ in newServer() }
         let isDisturbed: Bool = World.oneIn(4)
         workload.start()
         let audit: AuditChecker? = AuditChecker(of: anyServer(), in: self)
@@ -78,6 +82,11 @@ import Automata
     /// Starts faults that end by themselves, a few moments apart.
     func disturb(times: Int = 1, _ kinds: [FaultInjector.Kind] = FaultInjector.Kind.allCases) async {
         for _ in 0..<times {
+            if !otherClusters.isEmpty, World.random.coin() {
+                faults.switchOn(
+                    World.random.element(otherClusters).someServers(),
+                    for: World.span(milliseconds: 2000...10_000))
+            }
             faults.inject(
                 World.random.element(kinds), at: anyServer(), in: self,
                 for: World.span(milliseconds: 100...6000))

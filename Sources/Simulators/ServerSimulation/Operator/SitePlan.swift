@@ -55,7 +55,8 @@ import Automata
         hasZnodeACLs = !procedures.contains(.standby)
         toleratesTornWrites = !procedures.contains(where: \.losesData)
         damagesDisks = !toleratesTornWrites || procedures.contains(.failedSync)
-        archives = procedures.contains(.restore) && !procedures.contains(.keptRevisions) && !World.oneIn(4)
+        let repeatsRevisions: Bool = procedures.contains(.keptRevisions) || procedures.contains(.startOver)
+        archives = procedures.contains(.restore) && !repeatsRevisions && !World.oneIn(4)
         if procedures.contains(.deadVoter) { flags.append("--cluster-size=\(size)") }
         if hasConsulACLs {
             flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"]

@@ -28,6 +28,8 @@ import Glibc
     private var sockets: [UInt64: Socket] = [:]
     private var deadline: Instant?
     private var isStepDue: Bool = false
+    /// While it is suspended: the sockets on which it listens, by address, and the connections that it has lost.
+    private var suspension: (listeners: [UInt64: UInt64], lost: [UInt64])?
 
     init(_ arguments: [String], on machine: Machine) {
         Self.count += 1
@@ -79,6 +81,36 @@ import Glibc
         }
     }
 
+    /// Takes it off its machine, which goes on without it. Its peers see its connections end.
+    func suspend() {
+        let listeners: [UInt64: UInt64] = machine.listeners.filter { $0.value.guest === self }
+            .mapValues { $0.socket }
+        let lost: [UInt64] = sockets.keys.sorted().filter { sockets[$0]?.leadsToOtherMachine == true }
+        for id: UInt64 in lost { sockets[id]?.close(resets: true) }
+        suspension = (listeners, lost)
+        leaveMachine()
+    }
+
+    /// Puts it back. It learns only after a while that its connections are gone.
+    func wake() {
+        guard let (listeners, lost) = suspension else { return }
+        suspension = nil
+        machine.guests.append(self)
+        for (address, id) in listeners { machine.listeners[address] = (self, id) }
+        sendMachine()
+        let longestDelay: UInt64 = World.random.element([1, 300, 3000])
+        for id: UInt64 in lost {
+            World.schedule(at: World.now + World.span(milliseconds: 0...longestDelay)) { [self] in
+                if sockets[id] != nil { send(SIM_FAILED, socket: id, a: UInt64(ECONNRESET)) }
+            }
+        }
+    }
+
+    private func leaveMachine() {
+        machine.guests.removeAll { $0 === self }
+        machine.listeners = machine.listeners.filter { $0.value.guest !== self }
+    }
+
     private func socket(_ id: UInt64) -> Socket {
         if let known: Socket = sockets[id] { return known }
         let socket = Socket(on: machine)
@@ -108,7 +140,7 @@ import Glibc
     }
 
     private func step() {
-        guard exit == nil, !machine.isFrozen else { return }
+        guard exit == nil, suspension == nil, !machine.isFrozen else { return }
         World.fingerprint.combine(World.now.nanoseconds)
         process.queue(SIM_RUN, a: World.now.nanoseconds)
         process.flush()
@@ -164,8 +196,7 @@ import Glibc
         let status: Int32 = process.reap()
         let outcome: Exit = cause ?? .code(status >> 8)
         exit = outcome
-        machine.guests.removeAll { $0 === self }
-        machine.listeners = machine.listeners.filter { $0.value.guest !== self }
+        leaveMachine()
         for id: UInt64 in sockets.keys.sorted() { sockets[id]?.close() }
         if process.hasTimedOut {
             World.fail("a process on \(machine.name) hangs in real time and was killed:\n  \(lastLines)")

@@ -42,6 +42,8 @@ import Glibc
     /// Whether the process at the other end has closed its descriptor, or has exited.
     var isPeerReleased: Bool { peer?.isReleased == true }
 
+    var leadsToOtherMachine: Bool { !isClosed && peer != nil && peer?.machine !== machine }
+
     func pair(with other: Socket) { (peer, other.peer) = (other, self) }
 
     func send(_ segment: Segment) {
