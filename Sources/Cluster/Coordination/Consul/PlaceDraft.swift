@@ -25,11 +25,11 @@ struct PlaceDraft {
     }
 
     private func service(_ id: String, on node: String) throws -> Int64? {
-        try known(Self.place(.service, node, id)) ?? reader.storedService(id, on: node)?.modified
+        try known(Self.place(.service, node, id)) ?? reader.registeredService(id, on: node)?.modified
     }
 
     private func check(_ id: String, on node: String) throws -> Int64? {
-        try known(Self.place(.check, node, id)) ?? reader.storedCheck(id, on: node)?.modified
+        try known(Self.place(.check, node, id)) ?? reader.registeredCheck(id, on: node)?.modified
     }
 
     /// Throws `OperationRefusal`, and what the store throws.
