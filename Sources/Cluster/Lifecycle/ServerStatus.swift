@@ -42,9 +42,17 @@ package struct ServerStatus: Hashable, Sendable {
     }
 
     /// Whether this cluster was evidently bootstrapped by wiped members of the other one: it began empty, and has no voter
-    /// of its own. This never holds in both directions.
+    /// of its own. This never holds in both directions. A cluster that was made from existing data may be a copy of this one,
+    /// so it is no evidence.
     package func isAccident(beside other: ServerStatus) -> Bool {
-        cluster.isBootstrapped && hasOnlyVoters(of: other) && !other.hasOnlyVoters(of: self)
+        cluster.isBootstrapped && !other.cluster.isDeliberate && hasOnlyVoters(of: other)
+            && !other.hasOnlyVoters(of: self)
+    }
+
+    /// Whether this status could stop the receiver's cluster, so that it matters whether it is authentic.
+    package func canStop(_ receiver: ServerStatus) -> Bool {
+        replacement != nil || cluster.succeeds(receiver.cluster)
+            || confirmedAgainst.contains(receiver.cluster.formation) && receiver.isAccident(beside: self)
     }
 
     /// A forced copy keeps the ID of the member that it was copied from, so the address must be the same too.
