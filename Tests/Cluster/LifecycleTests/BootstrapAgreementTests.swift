@@ -1,5 +1,5 @@
 import Automata
-import Member
+import Lifecycle
 import Testing
 
 @Suite("Agreement on the initial members") struct BootstrapAgreementTests {

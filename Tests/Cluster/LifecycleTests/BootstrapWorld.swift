@@ -1,5 +1,5 @@
 import Automata
-import Member
+import Lifecycle
 
 /// Servers that run `BootstrapAgreement` over a network that loses, delays and partitions messages.
 ///

@@ -1,9 +1,8 @@
 import Automata
+import Lifecycle
 import Paxos
 import Replica
 import Testing
-
-@testable import Member
 
 @Suite("Contacts from a running cluster") struct ClusterContactTests {
     private static let now: Int64 = FormationStamp.earliestMilliseconds + 1_000_000
@@ -12,8 +11,8 @@ import Testing
         clusterID: 10, memberID: ProcessID(1),
         settings: ClusterContact.Settings(token: 7, member: own, bootstrapList: ["http://all:2380"]))
 
-    private func nonce(age: Int64, isDeliberate: Bool = false) -> UInt64 {
-        FormationStamp.nonce(unixMilliseconds: Self.now - age, isDeliberate: isDeliberate, random: .max)
+    private func nonce(age: Int64) -> UInt64 {
+        FormationStamp.nonce(unixMilliseconds: Self.now - age, isDeliberate: false, random: .max)
     }
 
     private func contact(
@@ -24,11 +23,6 @@ import Testing
             clusterID: cluster, formation: formation, sender: ProcessID(sender),
             receiver: ProcessID(receiver),
             expected: expected)
-    }
-
-    private func stops(_ own: UInt64, by other: UInt64, members: [UInt64] = [1]) -> Bool {
-        contact(formation: other).supersedes(
-            recipient, formation: own, members: members.map { ProcessID($0) }, unixMilliseconds: Self.now)
     }
 
     @Test("a contact concerns a server by its IDs, its name or its list, but not by its address alone")
@@ -45,32 +39,20 @@ import Testing
             !concerns(member: JoinCandidate(name: "b", peerURLs: Self.own.peerURLs), list: ["http://b:2380"]))
     }
 
-    @Test("only the later of two formations stops, and only if it began empty")
-    func precedence() {
-        #expect(stops(nonce(age: 1), by: nonce(age: 2)))
-        #expect(stops(nonce(age: 1), by: nonce(age: 2, isDeliberate: true)))
-        #expect(!stops(nonce(age: 2), by: nonce(age: 1)) && !stops(nonce(age: 1), by: nonce(age: 1)))
-        #expect(!stops(nonce(age: 2), by: nonce(age: 1, isDeliberate: true)))
-        #expect(!stops(nonce(age: 1, isDeliberate: true), by: nonce(age: 2)))
-        #expect(!stops(nonce(age: 1), by: nonce(age: 2), members: [1, 2]))
-    }
-
-    @Test("a stamp from the future stops only a server that has bootstrapped alone")
-    func wrongClock() {
-        let future = nonce(age: -3_600_000)
-        #expect(stops(nonce(age: 1), by: future))
-        #expect(!stops(nonce(age: 1), by: nonce(age: -60_000)))
-        #expect(!stops(nonce(age: 1), by: future, members: [1, 3]))
-        #expect(!stops(nonce(age: 1, isDeliberate: true), by: future))
-        #expect(!stops(future, by: future))
-    }
-
-    @Test("a formation of an earlier release is older than any other, and never stops")
-    func earlierReleases() {
-        #expect(stops(nonce(age: 1), by: .max) && stops(nonce(age: 1), by: 0))
-        #expect(!stops(.max, by: nonce(age: 1)) && !stops(99, by: 98))
-        #expect(!stops(nonce(age: -2 * 86_400_000), by: 98))
-        #expect(FormationStamp.nonce(unixMilliseconds: 5, isDeliberate: false, random: 99) == 99)
+    @Test("a formation says how it was made even if the clock is not set, but then has no time")
+    func stampOfUnsetClock() {
+        func nonce(_ time: Int64, isDeliberate: Bool = false, random: UInt64 = .max) -> UInt64 {
+            FormationStamp.nonce(unixMilliseconds: time, isDeliberate: isDeliberate, random: random)
+        }
+        for time: Int64 in [-1, 5, .max] {
+            #expect(FormationStamp.isDeliberate(nonce: nonce(time)) == false)
+            #expect(FormationStamp.isDeliberate(nonce: nonce(time, isDeliberate: true)) == true)
+            #expect(FormationStamp(nonce: nonce(time)) == nil)
+            // The times of such a clock repeat, so the upper random bits must count too.
+            #expect(nonce(time, random: 1 << 20) != nonce(time, random: 1 << 21))
+        }
+        #expect(FormationStamp.isDeliberate(nonce: 99) == nil)
+        #expect(FormationStamp(nonce: nonce(Self.now))?.unixMilliseconds == Self.now)
     }
 
     @Test("a formation is stamped when it is made, however long its founder has waited")

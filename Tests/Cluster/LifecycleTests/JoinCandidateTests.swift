@@ -1,4 +1,5 @@
 import Automata
+import Lifecycle
 import Member
 import Testing
 
