@@ -399,9 +399,9 @@ let tests: [Module] = [
     Module(
         "ServerHostTests",
         uses: """
-            CommandSupport ConsulAgent ConsulCLI Coordination Endpoints EtcdDialect Listening Runtime
-            ScheduledBackups ServerCommands ServerConfiguration ServerHost TLS TextForms WriteAheadLog
-            ZooKeeperDialect
+            CommandSupport ConsulAgent ConsulCLI ConsulWire Coordination Endpoints EtcdDialect Listening
+            Runtime ScheduledBackups ServerCommands ServerConfiguration ServerHost TLS TextForms
+            WriteAheadLog ZooKeeperDialect
             """),
     Module("TLSTests", uses: "TLS Listening NIOCore NIOEmbedded NIOPosix NIOSSL"),
     Module(

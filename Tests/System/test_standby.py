@@ -2,10 +2,12 @@
 
 import contextlib
 import json
+import shutil
 import signal
 import socket
 import subprocess
 import threading
+from pathlib import Path
 
 import pytest
 from harness import migration, places
@@ -16,8 +18,12 @@ from harness.migration import PATIENCE, migrate
 from harness.secured import ETCD_PASSWORD, Mix, Secured, request
 from harness.servers import until
 from harness.zookeeper import opens_sessions
+from test_joining import log, put, refused, wait_for_log
 from test_scheduled_backups import synod
 from test_store_repair import metric
+
+REPLACED = "has been replaced by its promoted standby"
+UNRELATED = "is not this cluster's primary, and it keeps running"
 
 
 class Standby(Secured):
@@ -135,11 +141,53 @@ def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():
         assert "standby lost" in migrate(old, "status", code=1) and metric(old, "synod_standby_backlog_bytes") == 0
         new.start()
         until(PATIENCE, lambda: "no longer has" in (migration.status(new).get("problem") or ""), "the loss is not reported")
-        assert "may have later writes" in migrate(new, "cutover", "--yes", "--force")
-        with pytest.raises(GatewayError, match="read-only"):
-            old.gateway.put("fenced", "x")
         assert "no migration and no standby" in migrate(old, "abort", "--yes")
+        assert "may have later writes" in migrate(new, "cutover", "--yes", "--force")
+        wait_for_log(new, UNRELATED)
         old.gateway.put("detached", "x")
+
+
+def test_a_forced_promotion_stops_the_primary_when_it_returns_but_not_a_restored_copy(tmp_path):
+    with Secured(Mix(), size=3) as primary, Standby(addresses(primary)) as standby:
+        new, (first, *others) = standby.members[0], primary.members
+        admin(first, "backup", f"{tmp_path}/backup")
+        for member in primary.members:
+            member.kill()
+        assert "primary will be stopped" in migrate(new, "cutover", "--force", code=2)
+        migrate(new, "cutover", "--yes", "--force")
+        new.kill()
+        Path(new.log).write_text("")
+        new.start()
+        until(PATIENCE, lambda: log(new).count("does not take the order") == 3, "the calls end with a restart")
+
+        # The first member returns without a quorum.
+        for members in [first], others:
+            for member in members:
+                Path(member.log).write_text("")
+                member.start()
+            for member in members:
+                refused(member, REPLACED)
+                assert "serving clients" not in log(member)
+
+        shutil.rmtree(first.directory)
+        first.told = [f"--initial-cluster={first.name}={first.peer_url}", f"--initial-advertise-peer-urls={first.peer_url}"]
+        restore = synod("restore", f"{tmp_path}/backup", f"--name={first.name}", f"--data-dir={first.directory}", *first.told)
+        assert restore.returncode == 0, restore.stderr
+        first.start()
+        wait_for_log(new, UNRELATED)
+        put(first)
+
+
+def test_a_planned_cutover_leaves_the_primary_running_and_can_be_undone_there():
+    with Secured(Mix()) as primary, Standby(addresses(primary)) as standby:
+        old, new = primary.members[0], standby.members[0]
+        migrate(new, "cutover", "--yes")
+        old.kill()
+        old.start()
+        # A starting primary listens for a promoted standby first.
+        until(PATIENCE, lambda: log(old).count("serving clients") == 2, "the fenced primary does not serve")
+        assert "no migration and no standby" in migrate(old, "abort", "--yes")
+        put(old)
 
 
 def test_an_aborted_standby_detaches_itself():

@@ -52,6 +52,23 @@ groups:
           description: >-
             All members have disappeared from service discovery, as when no pod can be scheduled. Start them. If you
             have retired the cluster, the alert ends after a day.
+      - alert: SynodClusterIsSplit
+        expr: synod_split_servers > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is in contact with a second cluster, and both accept writes"
+          description: >-
+            A lock can have a holder in each cluster. Run synod admin doctor, which names the other servers. Take a backup
+            of both clusters, choose the one to keep, and stop the other.
+      - alert: SynodStaleServerIsRunning
+        expr: synod_stale_servers > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is in contact with a server of another cluster that reports no quorum"
+          description: >-
+            Run synod admin doctor, which names the server. Stop it, and keep its data until you know that you do not need it.
       - alert: SynodAlarmIsRaised
         expr: max by (job, alarm) (synod_alarm_active) > 0
         for: 1m

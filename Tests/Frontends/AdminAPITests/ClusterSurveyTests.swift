@@ -31,6 +31,24 @@ import Testing
         return ClusterSurvey(status: status, members: members)
     }
 
+    @Test("a split that any member sees is an error, and a stale server is a warning")
+    func conflicts() {
+        let rows: [(kind: ConflictingServer.Kind, check: String, health: String)] = [
+            (.split, "split", "split"), (.stale, "stale-server", "healthy"),
+        ]
+        for (kind, check, health) in rows {
+            var configuration = MemberConfiguration()
+            configuration.conflicts = [ConflictingServer(kind, label: "x", address: "10.0.0.9")]
+            let found: ClusterSurvey = survey { (id: UInt64, report: inout MemberReport) in
+                if id == 2 { report.configuration = configuration }
+            }
+            let finding: Finding? = found.findings.first { $0.check == check }
+            #expect(finding?.severity == (kind == .split ? Finding.Severity.error : .warning))
+            #expect(finding?.problem.firstRange(of: "x at 10.0.0.9") != nil)
+            #expect(found.json[field: "health"].text == health)
+        }
+    }
+
     @Test("a member does not count toward the failure tolerance while it repairs its WAL")
     func repairingMember() {
         var status = survey().status

@@ -61,6 +61,26 @@ import Testing
         }
     }
 
+    @Test("a recovered cluster takes the pool from its predecessor, and shares it with no other formation")
+    func formations() {
+        func server(_ tags: [String: String]) -> SerfMember {
+            member("b", port: 2, tags.merging(["role": "consul", "dc": "d"]) { given, _ in given })
+        }
+        let former = PoolAdmission(datacenter: "d", cluster: "c", formation: "1")
+        var recovered = PoolAdmission(datacenter: "d", cluster: "c", formation: "2", predecessors: ["1"])
+        let copy = PoolAdmission(datacenter: "d", cluster: "c", formation: "3")
+        #expect(recovered.isReplaced(server(former.tags)) && former.isSuccessor(server(recovered.tags)))
+        #expect(recovered.foreignServer(among: [server(former.tags), server(recovered.tags)]) == nil)
+        for (own, other) in [(former, recovered), (former, copy), (copy, former), (recovered, copy)] {
+            #expect(own.foreignServer(among: [server(other.tags)]) != nil)
+        }
+
+        let earlierRelease: SerfMember = server(["synod_cluster": "c"])
+        #expect(former.isOwnServer(earlierRelease) && !recovered.isOwnServer(earlierRelease))
+        recovered.memberNames = ["b"]
+        #expect(recovered.isOwnServer(earlierRelease))
+    }
+
     @Test("a failed member counts as left after the reconnect timeout, and is then forgotten")
     func reaping() {
         var list = MemberList()

@@ -135,6 +135,7 @@ WAITING = Group(
         Entry("client-suites", "etcd"),
         Entry("load-generator", "benchmarks long", resource="load generator"),
         Entry("kubernetes-workload", "benchmarks long", resource="load generator"),
+        Entry("consul-successors", "consul cluster"),
         Entry("consul-server-port", "consul security"),
         Entry("consul-agent-acls", "consul security"),
         Entry("zookeeper-tools", "zookeeper long"),

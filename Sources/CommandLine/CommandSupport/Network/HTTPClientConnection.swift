@@ -25,6 +25,7 @@ package final class HTTPClientConnection {
             ResponseReader(), call.encryption, call.certifiedName ?? call.url.host
         )
         let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton.next())
+            .connectTimeout(.seconds(min(10, call.patienceSeconds)))
             .channelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture {
                     try channel.pipeline.syncOperations.addHTTPClientHandlers()

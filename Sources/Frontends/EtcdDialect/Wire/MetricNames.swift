@@ -174,6 +174,13 @@ enum MetricNames {
         "has_vote": .init(
             "synod_has_vote",
             "Whether this member can vote (1), or is a learner or has lost its data directory (0)."),
+        "split_servers": .init(
+            "synod_split_servers",
+            "Number of servers of another cluster in contact with this member, while both clusters have a quorum."
+        ),
+        "stale_servers": .init(
+            "synod_stale_servers",
+            "Number of servers of another cluster in contact with this member that report no quorum."),
         "failure_tolerance": .init(
             "synod_failure_tolerance",
             "Number of further voters that can fail before writes stop, as this member sees it."),
