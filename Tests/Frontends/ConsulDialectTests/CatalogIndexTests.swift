@@ -134,7 +134,9 @@ import Testing
         register("a", status: "critical")
         let changed = world.service.status.revision
         let key = [UInt8](repeating: 0x6B, count: 1 << 20)
-        for number in UInt64(1)...18 { world.apply(.key(.put(key, value: [], flags: number, .none), fence: nil)) }
+        for number in UInt64(1)...18 {
+            world.apply(.key(.put(key, value: [], flags: number, .none), fence: nil))
+        }
         try #require(try world.service.read { try CatalogSpace.compactRevision(in: $0) } > changed)
         try world.service.read { try expectSameAsScan(in: $0) }
         #expect(index.buildCount == 2)

@@ -30,10 +30,4 @@ package enum CatalogNames {
 
     /// Whether two are names of the same thing.
     package static func areSame(_ left: String, _ right: String) -> Bool { key(left) == key(right) }
-
-    /// The last part of a key of several.
-    static func last(of key: UnsafeRawBufferPointer) -> [UInt8] {
-        let start = key.dropLast().lastIndex(of: 0).map { $0 + 1 } ?? 0
-        return [UInt8](key[start...])
-    }
 }

@@ -259,16 +259,6 @@ public struct Ledger: Sendable {
         return type(of: spaces[index]).refused(refusal, revision: revision)
     }
 
-    public func takesRoom(_ command: Command) -> Bool {
-        command.payload.withUnsafeBytes { takesRoom($0, version: command.version, of: command.space) }
-    }
-
-    public func refuse(_ command: Command, _ refusal: LedgerRefusal) -> any SpaceOutcome {
-        command.payload.withUnsafeBytes {
-            refuse($0, version: command.version, of: command.space, refusal)
-        }
-    }
-
     private func index(of space: SpaceID, _ version: UInt8) throws -> Int {
         guard let index = ids.firstIndex(of: space) else {
             throw UnknownCommand(space: space, version: version)

@@ -190,19 +190,4 @@ public enum ReplicaMessage: Hashable, Sendable {
         default: false
         }
     }
-
-    /// A rough size on the wire, bytes.
-    public var sizeHint: Int {
-        switch self {
-        case .accept(let accept): accept.entries.reduce(64) { $0 + $1.sizeHint }
-        case .promise(let promise): promise.chunk.entries.reduce(96) { $0 + $1.sizeHint }
-        case .forward(let forward):
-            switch forward.request {
-            case .proposals(let proposals): proposals.reduce(64) { $0 + 32 + $1.payload.count }
-            case .reconfiguration: 256
-            }
-        case .forwardRefused(let refused): 40 + 16 * refused.proposals.count
-        default: 48
-        }
-    }
 }

@@ -11,8 +11,6 @@ struct RequestHeader: Hashable {
     static let watchEventXid: Int32 = -1
     static let pingXid: Int32 = -2
     static let authXid: Int32 = -4
-    /// Its reply does stand in the order.
-    static let setWatchesXid: Int32 = -8
 }
 
 extension RequestHeader {

@@ -39,8 +39,6 @@ struct SortedPairs<First: Comparable & Hashable & Sendable, Second: Comparable &
         return found
     }
 
-    func has(_ first: First) -> Bool { !all(of: first, limit: 1).isEmpty }
-
     mutating func removeAll(of first: First) -> [Second] {
         let removed = all(of: first)
         for second in removed { remove(first, second) }

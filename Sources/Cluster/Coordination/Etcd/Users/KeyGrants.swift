@@ -59,7 +59,9 @@ private struct KeyStretches: Hashable, Sendable {
     /// Whether every key of the range is in one of them.
     func cover(_ range: KeyRange) -> Bool {
         let wanted = Stretch(range)
-        let low: Int = stretches.indices.partitionPoint { compareBytes(stretches[$0].start, wanted.start) <= 0 }
+        let low: Int = stretches.indices.partitionPoint {
+            compareBytes(stretches[$0].start, wanted.start) <= 0
+        }
         guard low > 0 else { return false }
         return stretches[low - 1].reaches(wanted.start + [0]) && stretches[low - 1].reaches(wanted.end)
     }

@@ -26,8 +26,6 @@ package enum TreeTable {
     /// The revision at which a `RevisionJump` has ended, to the tree's revision before it (8 bytes each, big-endian).
     static let jumps = FamilyTable(10, of: .tree)
 
-    /// All that follow from the log alone, but for the sessions.
-    package static let ofNodes = [state, nodes, tallies, counts, owned, passing, quotas]
     /// See `StoreDigest`. Counts that a member has made anew may be divided in another way.
     static let compared = [state, nodes, tallies, sessions, owned, passing, quotas]
 }
