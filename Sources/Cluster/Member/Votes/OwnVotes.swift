@@ -16,7 +16,9 @@ struct OwnVotes: Sendable {
 
     init(_ recovered: ReplicaDurableState) {
         let position: VotePosition = recovered.votePosition
-        (atStart, written, durable, waiting) = (recovered.accountedPosition, position, position, (0, position))
+        (atStart, written, durable, waiting) = (
+            recovered.accountedPosition, position, position, (0, position)
+        )
     }
 
     mutating func note(_ record: ReplicaRecord) {

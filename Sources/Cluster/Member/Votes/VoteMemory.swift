@@ -166,7 +166,8 @@ package struct VoteMemory: Sendable {
         if report.response == contacts[index].challenge { contacts[index].isChecked = true }
         if contacts[index].isChecked { contacts[index].told = own.durable }
         if let position: VotePosition = report.position {
-            record.remember(VoteMark(disk: report.disk, run: report.challenge, position: position), of: sender)
+            record.remember(
+                VoteMark(disk: report.disk, run: report.challenge, position: position), of: sender)
         }
         return (finding, report.wantsReply || !contacts[index].isChecked)
     }
@@ -177,7 +178,9 @@ package struct VoteMemory: Sendable {
         }
         let me: ProcessID = replica.settings.process
         for landmark: Landmark in report.landmarks.all {
-            let logged: Landmark? = replica.chosenEntry(at: landmark.slot).map { Landmark($0, at: landmark.slot) }
+            let logged: Landmark? = replica.chosenEntry(at: landmark.slot).map {
+                Landmark($0, at: landmark.slot)
+            }
             guard logged.map({ $0 != landmark }) ?? record.landmarks.contradict(landmark) else { continue }
             return .conflict(.differentEntries(landmark.slot, me, sender.process))
         }

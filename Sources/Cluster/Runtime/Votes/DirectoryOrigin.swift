@@ -17,7 +17,9 @@ enum DirectoryOrigin {
         guard file >= 0 else { return false }
         defer { close(file) }
         var stored = [UInt8](repeating: 0, count: 16)
-        guard read(file, &stored, stored.count) == stored.count, stored[..<8] == stored[8...] else { return false }
+        guard read(file, &stored, stored.count) == stored.count, stored[..<8] == stored[8...] else {
+            return false
+        }
         let own: [UInt8] = contents(for: file)
         return !own.isEmpty && own != stored
     }
