@@ -9,29 +9,28 @@ import Testing
         desk.pass(span)
         desk.tell(.timerFired(.heartbeat))
         desk.beat()
-        var outputs: [MemberOutput] = []
-        if desk.member.glance.areExpiriesDue { desk.member.proposeExpiries(into: &outputs) { $1 } }
-        desk.carryOut(outputs)
         try desk.write()
     }
 
     @Test("is staged once, and withdrawn after an election", arguments: [false, true])
     func staged(isReelected: Bool) throws {
-        var desk = try MemberDesk { $0.countsExpiringKeys = true }
+        var desk = try MemberDesk()
+        desk.keysPerLease = SizeProbe.largeRows
         desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 2).command))
         try desk.write()
         for _ in 0..<3 { try beat(after: .seconds(4), at: &desk) }
-        #expect(desk.member.glance.leases == 1 && desk.member.stagingQueue.count == 1)
+        #expect(desk.member.glance.leases == 1 && desk.member.staging.queue.count == 1)
         if isReelected { desk.member.leases.promote(now: desk.now) }
         desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
         try desk.write()
         #expect(desk.member.glance.leases == (isReelected ? 1 : 0))
-        #expect(desk.member.glance.stagingAttempt == nil && desk.member.stagingQueue.count == 0)
+        #expect(desk.member.glance.stagingAttempt == nil && desk.member.staging.queue.count == 0)
     }
 
     @Test("leaves other ZooKeeper sessions the time in which they could not be resumed")
     func otherSessions() throws {
-        var desk = try MemberDesk { $0.countsExpiringKeys = true }
+        var desk = try MemberDesk()
+        desk.keysPerLease = SizeProbe.largeRows
         for milliseconds: Int64 in [2000, 6000] {
             desk.ask(.command(TreeCommand.openSession(milliseconds: milliseconds, password: []).command))
         }
@@ -40,9 +39,9 @@ import Testing
         desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
         try desk.write()
         try beat(after: .seconds(2), at: &desk)
-        #expect(desk.member.glance.leases == 1 && desk.member.stagingQueue.count == 0)
+        #expect(desk.member.glance.leases == 1 && desk.member.staging.queue.count == 0)
         try beat(after: .seconds(5), at: &desk)
-        #expect(desk.member.stagingQueue.count == 1)
+        #expect(desk.member.staging.queue.count == 1)
     }
 
     @Test("does not count the time of a command that runs in place")

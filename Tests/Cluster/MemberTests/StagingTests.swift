@@ -96,7 +96,7 @@ import Testing
         desk.tell(.gathered)
         desk.tell(.batchLeft)
         desk.beat()
-        #expect(desk.member.stagingQueue.count == 1 && desk.answers.isEmpty)
+        #expect(desk.member.staging.queue.count == 1 && desk.answers.isEmpty)
     }
 
     @Test("archives it with the time of its proposal")
@@ -124,11 +124,11 @@ import Testing
         #expect(succeeded(desk) == [1])
     }
 
-    @Test("stages nothing beside an older member, up or down", arguments: [true, false])
-    func unsupported(isReached: Bool) throws {
-        var desk = try leader(learner: .base, isReached: isReached)
+    @Test("stages beside a member of release 0.5")
+    func olderMember() throws {
+        var desk = try leader(learner: .base)
         try delete(token: 1, at: &desk)
-        #expect(succeeded(desk) == [1])
+        #expect(succeeded(desk).isEmpty && desk.member.glance.stagingAttempt != nil)
     }
 
     @Test("stages beside a member that is down, and does not wait for it")

@@ -8,7 +8,7 @@ public enum MemberInput: Sendable {
     /// The first input after creation or recovery.
     case start
     case requested(ServiceRequest, by: ClientToken)
-    /// A command that `SizeProbe` has found to be large. A host that sends this must follow `MemberGlance.stagingAttempt`.
+    /// A command that `SizeProbe` has found to be large.
     case largeCommandRequested(Payload, by: ClientToken)
     /// The host has finished an attempt at the staged command, with or without a result.
     case prepared(PreparedCommand?, attempt: Slot)
@@ -24,9 +24,11 @@ public enum MemberInput: Sendable {
     case beat(StoreReading?)
     /// Who can be reached now, by what is small and by what carries entries.
     case reached([ProcessID])
+    /// A connection to or from this member has been made. The host says so before it brings any message of that connection.
+    case connected(ProcessID)
     /// This member's machine has answered that nobody listens there.
     case absent(ProcessID)
-    /// What other members have said about the commands that they understand, all that is known of it.
+    /// The command versions in the last handshake of each member that this process has reached since its start.
     case understood([MemberVersions])
 
     // The log.

@@ -63,30 +63,21 @@ extension MemberCore {
     }
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
-        guard !pauseLeasesDuringLongBatch(), !room.isLogFull, !applier.ledger.migration.isReadOnly else {
+        guard !pauseLeasesDuringLongBatch(), !storage.space.isLogFull, !applier.ledger.migration.isReadOnly else {
             return
         }
         if applier.ledger.migration.importedSpace != nil || !applier.ledger.migration.heldLeases.isEmpty {
             let migration: MigrationState = applier.ledger.migration
             leases.postponeExpiry(at: now, of: migration.holds)
         }
-        if let held: SpaceID = heldAccount {
+        if let held: SpaceID = staging.heldAccount {
             // They are due again as soon as the staged command has been proposed.
             leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
         }
-        // A member without the lease's state machine would exit, or would keep the data that ends with the
-        // lease. The lease stays due, and expires once that member is upgraded or removed.
-        let expired = leases.takeExpired(leaseLeader, now: now).filter {
-            !vocabulary.isKnownToBeUnsupported(version: 1, of: $0.space, in: replica.configuration)
+        for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !staging.queue.isExpiring(lease) {
+            expiries.add(lease)
         }
-        if settings.countsExpiringKeys {
-            for lease: LeaseID in expired where !stagingQueue.isExpiring(lease) { expiries.add(lease) }
-            expiries.isDue = !expiries.isEmpty
-            return
-        }
-        guard !expired.isEmpty else { return }
-        for command in LedgerCommand.expiries(of: expired) { propose(command, .expireLeases) }
-        proposeGathered(&outputs)
+        expiries.isDue = !expiries.isEmpty
     }
 
     /// Leases are as the store has them: at start, and when a checkpoint has brought another store.
@@ -114,7 +105,7 @@ extension MemberCore {
                 outputs.append(.send(.question(question, number: number), to: leader, after: .none))
             case .forward(let leases, let leader):
                 outputs.append(.send(.renewals(leases), to: leader, after: .none))
-            case .catchUp(let number): newReaders.append(.lease(number))
+            case .catchUp(let number): reads.arrived.append(.lease(number))
             }
         }
     }

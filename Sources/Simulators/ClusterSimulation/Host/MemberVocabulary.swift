@@ -91,6 +91,8 @@ enum MemberTimer: Hashable, TraceValue {
     case apply
     /// A batch that went to another thread is applied.
     case batchBack
+    /// The attempt at a staged command has finished.
+    case prepared
     /// The store thread does what it was given.
     case keeper
     /// A checkpoint that came in is to be durable.
@@ -118,6 +120,7 @@ enum MemberTimer: Hashable, TraceValue {
         case .receiving: hash.combine(10)
         case .founding: hash.combine(11)
         case .storeRepair: hash.combine(12)
+        case .prepared: hash.combine(13)
         }
     }
 
@@ -147,6 +150,8 @@ enum MemberRequest: TraceValue {
     /// The store takes no more than so many bytes; nil: any number.
     case capacity(Int?)
     case obstruct(Obstructions)
+    /// A connection with this peer has been replaced.
+    case connected(ProcessID)
     /// The member hands over and ends, to be started again.
     case stop
 
@@ -176,6 +181,7 @@ enum MemberRequest: TraceValue {
         case .obstruct(let next):
             "obstruct \(next.refusedForwards) forwards, \(next.lostReadRequests) reads, "
                 + "\(next.lostLeaseQuestions) lease questions"
+        case .connected(let peer): "connected with \(peer)"
         case .stop: "stop"
         }
     }
