@@ -234,7 +234,7 @@ struct LifecycleWorld: Hashable, Sendable {
         repeat {
             for server: Int in Self.all { carryOutExit(of: server) }
             for server: Int in Self.all { observe(server) }
-        } while servers.contains { $0.process?.core.exit != nil }
+        } while servers.contains(where: { $0.process?.core.exit != nil })
     }
 
     private mutating func carryOutExit(of server: Int) {
