@@ -139,7 +139,7 @@ package struct Lifecycle: Hashable, Sendable {
             return
         }
         var status: ServerStatus = heard
-        if !isAuthentic { status.cluster.predecessors = [] }
+        if !isAuthentic { (status.cluster.predecessors, status.confirmedAgainst) = ([], []) }
         guard status.replacement == nil, status.isRelated(to: own) else { return }
         let known: Int? = rivals.firstIndex {
             $0.status.server.id == status.server.id && $0.status.cluster.hasSameHistory(as: status.cluster)

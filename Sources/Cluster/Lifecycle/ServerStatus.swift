@@ -42,11 +42,11 @@ package struct ServerStatus: Hashable, Sendable {
     }
 
     /// Whether this cluster was evidently bootstrapped by wiped members of the other one: it began empty, and has no voter
-    /// of its own. This never holds in both directions. A cluster that was made from existing data may be a copy of this one,
+    /// of its own. This never holds in both directions. A restored or forced cluster may be a copy of this one,
     /// so it is no evidence.
     package func isAccident(beside other: ServerStatus) -> Bool {
-        cluster.isBootstrapped && !other.cluster.isDeliberate && hasOnlyVoters(of: other)
-            && !other.hasOnlyVoters(of: self)
+        let mayBeCopy: Bool = other.cluster.isDeliberate && other.cluster.predecessors.isEmpty
+        return cluster.isBootstrapped && !mayBeCopy && hasOnlyVoters(of: other) && !other.hasOnlyVoters(of: self)
     }
 
     /// Whether this status could stop the receiver's cluster, so that it matters whether it is authentic.

@@ -41,7 +41,7 @@ struct DirectoryInventory {
                 the WAL of \(directory.identity!) is missing: \(logDirectory) contains no segments. Check \
                 that the volume is mounted and that --wal-dir and --data-dir have not changed. The member \
                 cannot vote safely without its WAL. If the WAL is lost, move the data directory aside and start \
-                the member empty. See "A lost disk" in docs/operations/README.md
+                the member empty. See "Recover a member that lost its disk" in docs/operations/membership.md
                 """)
         }
     }

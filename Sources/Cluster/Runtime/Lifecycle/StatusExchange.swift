@@ -8,7 +8,7 @@ import Synchronization
 /// Exchanges a `ServerStatus` with the servers that may belong to another cluster. Members that are connected to each other
 /// exchange none.
 ///
-/// A status can stop a cluster, so it must be authentic. An answer is, because this server has chosen the address. A question
+/// A status can stop a cluster, so it must be authentic. An answer is if it comes from an address of a member or of `--join`. A question
 /// is if its sender would be admitted to the peer port; see `PeerAuthenticator`.
 final class StatusExchange: @unchecked Sendable {
     private static let interval: TimeAmount = .milliseconds(500)
@@ -73,14 +73,12 @@ final class StatusExchange: @unchecked Sendable {
         return EventLoopFuture.andAllComplete(routes.map { send(message, by: $0, in: network) }, on: network.loop)
     }
 
-    private func send(_ message: StatusMessage, by route: PeerRoute, in network: PeerNetwork) -> EventLoopFuture<
-        Void
-    > {
+    private func send(_ message: StatusMessage, by route: PeerRoute, isAuthentic: Bool = true, in network: PeerNetwork) -> EventLoopFuture<Void> {
         PeerInquiry.status(
             message, route, by: network.encryption, on: network.loop, within: IdentityProbe(network: network).timeout
         ).map { (answer: ServerStatus) in
             let address: String = route.url?.host ?? "a member's address"
-            network.lifecycle?.step(.heard(answer, address: address, isAuthentic: true), in: network)
+            network.lifecycle?.step(.heard(answer, address: address, isAuthentic: isAuthentic), in: network)
         }
     }
 
@@ -98,19 +96,20 @@ final class StatusExchange: @unchecked Sendable {
             }
         }
         let memberURLs: [String] = own.members.flatMap(\.peerURLs)
-        func call(_ address: String, key: UInt64) {
+        func call(_ address: String, key: UInt64, isAuthentic: Bool) {
             guard !memberURLs.contains(address), var url = try? PeerURL(address) else { return }
             url.certificateName = list.name(of: address)
-            once(for: address) { send(StatusMessage(status: own, key: key), by: .dialling(url), in: network) }
+            once(for: address) { send(StatusMessage(status: own, key: key), by: .dialling(url), isAuthentic: isAuthentic, in: network) }
         }
         if rounds % Self.roundsPerFormerMember == 0 {
             for former: Successions.FormerMember in host.successions(in: network)?.flatMap(\.members) ?? [] {
-                call(former.peerURL, key: network.keys.own(for: ProcessID(former.id)))
+                // The address may have passed to a stranger.
+                call(former.peerURL, key: network.keys.own(for: ProcessID(former.id)), isAuthentic: false)
             }
         }
         if rounds % Self.roundsPerListedAddress == 0 {
             for address: String in list.addresses where !list.unresolved.contains(address) {
-                call(address, key: DialbackKeys.noKey)
+                call(address, key: DialbackKeys.noKey, isAuthentic: true)
             }
             list.refresh(on: network.loop) { _ in }
         }
@@ -146,7 +145,6 @@ final class StatusExchange: @unchecked Sendable {
             || authenticator.hasCredentials(channel, in: network)
         let known: EventLoopFuture<Bool> = network.loop.makeSucceededFuture(isKnown)
         // Whether the port admits strangers takes a scan of the store.
-        let wouldStop: Bool = message.status.replacement != nil || message.status.cluster.succeeds(own.cluster)
-        return wouldStop && !isKnown ? authenticator.admission(after: known) : known
+        return !isKnown && message.status.canStop(own) ? authenticator.admission(after: known) : known
     }
 }

@@ -105,7 +105,7 @@ struct RecoveredLog {
                 the WAL is damaged \(places). The member cannot repair it because \(reason). If it is the only \
                 voter, restore a backup or salvage it: see docs/operations/damage.md. Otherwise move its data directory and \
                 WAL aside and start it empty, with --join if its flags would bootstrap a cluster: \
-                see "A lost disk" in docs/operations/README.md
+                see "Recover a member that lost its disk" in docs/operations/membership.md
                 """)
         case .replace(let records):
             for gap: LogGap in gaps.prefix(16) where !acceptsLoss { announce(gap, report) }

@@ -106,7 +106,7 @@ extension ReplicaThread {
                 """
                 this member has no vote: its data directory is not the one it joined the cluster with. It \
                 serves only serializable reads until it has caught up and the leader restores its vote. That \
-                needs a quorum of the other voters. See "A lost disk" in docs/operations/README.md
+                needs a quorum of the other voters. See "Recover a member that lost its disk" in docs/operations/membership.md
                 """)
         case .lostVote(let member) where options.restoresVotes:
             report(
@@ -123,8 +123,8 @@ extension ReplicaThread {
                 this member has no vote: its data directory is not the one it joined the cluster with, so \
                 its earlier votes are lost. It follows the leader and serves only serializable reads. If the \
                 original directory still exists as it was when the member last stopped, restart the member \
-                with it. Otherwise remove the member and add it again with an empty directory. See "A lost \
-                disk" in docs/operations/README.md
+                with it. Otherwise remove the member and add it again with an empty directory. See "Replace a \
+                member" in docs/operations/membership.md
                 """)
         case .lostVote(let member):
             report(
