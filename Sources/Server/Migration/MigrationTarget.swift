@@ -1,6 +1,6 @@
 import AdminAPI
+import CommandSupport
 import Coordination
-import Glibc
 import NIOCore
 import NIOPosix
 import Runtime
@@ -114,13 +114,15 @@ final class MigrationTarget {
     ///
     /// - Parameter jumps: raises the revision above any that the source can have issued after its last change that has arrived.
     func finish(with changes: ClosingChanges, _ result: MigrationResult, jumps: Bool) throws {
-        let clock = RevisionJump(toClockAt: Self.unixMilliseconds)
+        let clock = RevisionJump(toClockAt: PointInTime.nowUnixMilliseconds)
         var plain = MigrationCommand(.finish)
         plain.record.result = result
         var (batch, command): (MigrationBatch, MigrationCommand) = (
             MigrationBatch(changes.items, position: changes.position), plain
         )
         if jumps { command.jump = clock }
+        // A standby that release 0.5 has created has no `keptSecret` yet. During an alarm, only an empty batch is accepted.
+        if record.keptSecret.isEmpty, server.status.alarms.isEmpty { batch.accessVersion = record.source.secret }
         if record.importedSpace == nil {
             command.sourceTerm =
                 changes.term.map { $0 + Self.termMargin } ?? clock.counter(after: server.status.term)
@@ -166,23 +168,17 @@ final class MigrationTarget {
 
     // MARK: Lag
 
-    private static var unixMilliseconds: Int64 {
-        var now: timespec = timespec()
-        clock_gettime(CLOCK_REALTIME, &now)
-        return Int64(now.tv_sec) * 1000 + Int64(now.tv_nsec) / 1_000_000
-    }
-
     /// The source has just said that this is its latest change.
     func observe(sourcePosition: Int64) {
         self.sourcePosition = sourcePosition
-        if goal == nil { goal = (sourcePosition, Self.unixMilliseconds) }
+        if goal == nil { goal = (sourcePosition, PointInTime.nowUnixMilliseconds) }
         noteProgress()
     }
 
     private func noteProgress() {
         guard let reached = goal, position >= reached.position, record.phase != .loading else { return }
         (goal, currentUnixMilliseconds) = (nil, reached.unixMilliseconds)
-        hasCaughtUp = Self.unixMilliseconds - reached.unixMilliseconds < 1000
+        hasCaughtUp = PointInTime.nowUnixMilliseconds - reached.unixMilliseconds < 1000
     }
 
     /// Whether the target has been less than a second behind since the last call.

@@ -25,13 +25,16 @@ package struct Supervision: Sendable {
     var nextDiskProbe: Instant = .zero
     var nextPreference: Instant = .zero
     var preferencePause: TimeSpan = .zero
+    var nextLogRepairProposal: Instant = .zero
+    /// When this member last proposed its own addresses.
+    var lastPublished: Instant = .zero
+    /// A member gets its vote once it has this slot.
+    var chosenAtLastBeat: Slot?
     var asideSince: Instant?
     /// What this member's clients have written since it stepped aside.
     var bytesWhileAside: Int = 0
     /// Until then, a NOSPACE alarm of this member counts as one that it raised for its disk.
     var diskAlarmUntil: Instant?
-
-    package init() {}
 }
 
 /// How far a member takes part in its cluster.

@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Lifecycle
 import Member
 import Paxos
 import Replica
@@ -13,6 +14,8 @@ enum HostInput: Sendable {
     case received(ReceivedBatch)
     /// Another member can be reached now, or one cannot any more.
     case linksChanged
+    /// A connection for messages has been made, to or from this member.
+    case connected(ProcessID)
     /// The machine of a member that was connected says that nobody listens there any more.
     case absent(ProcessID)
     /// The log thread has made all records up to this one durable.
@@ -48,6 +51,7 @@ enum HostInput: Sendable {
     case roster(Roster)
     /// The server cannot go on.
     case failed(String)
+    indirect case exit(ExitReason)
     case handOver(HandoverTicket)
     case stop
 }

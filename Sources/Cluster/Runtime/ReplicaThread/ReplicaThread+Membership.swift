@@ -7,12 +7,6 @@ import WriteAheadLog
 
 // Carries out what `MembershipWatch` decides: founding, links, the list of members, and removal.
 extension ReplicaThread {
-    /// Scripts of container images look for its first words.
-    private static let removal =
-        "the member has been permanently removed from the cluster; to rejoin, add it as a new member "
-        + "and start it with an empty data directory and --initial-cluster-state=existing. With --join or "
-        + "Consul's retry_join, it is enough to empty the data directory"
-
     func watch(_ input: MembershipWatch.Input) {
         var outputs: [MembershipWatch.Output] = []
         membership.step(input, of: member, at: now, into: &outputs)
@@ -48,7 +42,7 @@ extension ReplicaThread {
             if isFormed { network.use(members: known) }
         case .askForRoster: network.askForRoster()
         case .report(let what): say(what)
-        case .endAsRemoved: if departure?.onRemoved() != true { onFailure(Self.removal) }
+        case .endAsRemoved: if departure?.onRemoved() != true { onExit(.removed) }
         }
     }
 
@@ -112,7 +106,7 @@ extension ReplicaThread {
                 """
                 this member has no vote: its data directory is not the one it joined the cluster with. It \
                 serves only serializable reads until it has caught up and the leader restores its vote. That \
-                needs a quorum of the other voters. See "A lost disk" in docs/operations/README.md
+                needs a quorum of the other voters. See "Recover a member that lost its disk" in docs/operations/membership.md
                 """)
         case .lostVote(let member) where options.restoresVotes:
             report(
@@ -129,8 +123,8 @@ extension ReplicaThread {
                 this member has no vote: its data directory is not the one it joined the cluster with, so \
                 its earlier votes are lost. It follows the leader and serves only serializable reads. If the \
                 original directory still exists as it was when the member last stopped, restart the member \
-                with it. Otherwise remove the member and add it again with an empty directory. See "A lost \
-                disk" in docs/operations/README.md
+                with it. Otherwise remove the member and add it again with an empty directory. See "Replace a \
+                member" in docs/operations/membership.md
                 """)
         case .lostVote(let member):
             report(

@@ -6,17 +6,13 @@ import WriteAheadLog
 
 // The host's part in noticing forgotten votes; see `VoteMemory`.
 extension ReplicaThread {
-    private var voteFile: VoteFile? {
-        member.voteMemory.map { VoteFile(formation: ownFormation.known?.nonce ?? 0, record: $0.record) }
+    private var voteFile: VoteFile {
+        VoteFile(formation: ownFormation.known?.nonce ?? 0, record: member.voteMemory.record)
     }
 
-    private var isDirectoryOriginal: Bool { member.voteMemory?.isUnconfirmedCopy == false }
+    private var isDirectoryOriginal: Bool { !member.voteMemory.isUnconfirmedCopy }
 
-    func storeVotes() {
-        guard let file: VoteFile = voteFile else { return }
-        voteWriter.offer(file, isOriginal: isDirectoryOriginal, at: now)
-        member.voteMemory?.isRunStored = voteWriter.hasStored
-    }
+    func storeVotes() { voteWriter.offer(voteFile, isOriginal: isDirectoryOriginal, at: now) }
 
     func storeVotesAndStop() { voteWriter.stop(with: voteFile, isOriginal: isDirectoryOriginal) }
 
@@ -26,13 +22,12 @@ extension ReplicaThread {
             .error,
             """
             this member has forgotten votes that \(member: witness, as: "witness") remembers: its data directory is \
-            an older copy, or its disk has lost writes. It gives up its vote until it has caught up, like a member \
-            that has lost its disk; see docs/operations/damage.md
+            an older copy, its machine was reverted to a snapshot, or its disk has lost writes. It gives up its \
+            vote until it has caught up, like a member that has lost its disk; see docs/operations/damage.md
             """)
         do {
             try ownFormation.replaceDisk(in: directory)
-            board.update { $0.needsRestart = true }
-            onFailure(Server.newDiskIDReason)
+            onExit(.newDiskID)
         } catch {
             onFailure("cannot record a new disk ID: \(error)")
         }
@@ -66,9 +61,4 @@ extension ReplicaThread {
             can instead delete \(directory.path(of: DirectoryOrigin.fileName), as: "file") and restart it
             """)
     }
-}
-
-extension Server {
-    /// What `ServerOptions.failed` is told when a restart is all that the member needs. The cause has been logged.
-    package static let newDiskIDReason: String = "this member must restart with a new disk ID"
 }
