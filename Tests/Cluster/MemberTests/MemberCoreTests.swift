@@ -347,6 +347,26 @@ import Testing
         }
     }
 
+    @Test("the end of a lease waits for the slots before it, so that no later leader can recover it")
+    func expiryBehindOpenSlot() throws {
+        var desk = try MemberDesk()
+        try desk.write()
+        desk.ask(.command(LedgerCommand.grantLease(LeaseID(7), seconds: 2).command))
+        try desk.write()
+        for span: TimeSpan in [.milliseconds(500), .seconds(2)] {
+            desk.pass(span)
+            desk.tell(.timerFired(.heartbeat))
+        }
+        // These outputs are not carried out, so the write is not chosen.
+        var outputs: [MemberOutput] = []
+        let write: MemberInput = .requested(.command(put("a").command), by: ClientToken(port: 1, token: 2))
+        for input: MemberInput in [write, .gathered, .beat(nil), .gathered] {
+            desk.member.step(input, at: desk.now, into: &outputs)
+        }
+        desk.member.proposeExpiries(into: &outputs) { _, _ in 0 }
+        #expect(desk.member.proposals.count == 2 && desk.member.replica.entriesInFlight == 1)
+    }
+
     @Test("a member that stops takes renewals as long as it leads, and nothing else")
     func renewalsAtTheEnd() throws {
         var desk = try MemberDesk(voters: [1, 2, 3])

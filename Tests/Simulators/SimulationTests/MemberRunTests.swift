@@ -15,11 +15,6 @@ func fault(_ name: String) -> MemberFault { MemberFault.named(name)! }
         #expect(first.trace == second.trace)
     }
 
-    @Test("the expiry of a lease does not take effect after the next leader has renewed the lease")
-    func recoveredExpiry() {
-        #expect(MemberRun.run(MemberRun.Options(seed: 68_006_625)).violation == nil)
-    }
-
     /// A few of what `make simulate` runs; `Tests/System/test_simulation.py` runs more of them, built for speed.
     @Test(
         "with faults of every kind clients are told nothing wrong, and once they stop everything is well again"
