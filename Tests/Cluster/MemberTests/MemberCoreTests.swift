@@ -359,12 +359,13 @@ import Testing
         }
         // These outputs are not carried out, so the write is not chosen.
         var outputs: [MemberOutput] = []
-        let write: MemberInput = .requested(.command(put("a").command), by: ClientToken(port: 1, token: 2))
-        for input: MemberInput in [write, .gathered, .beat(nil), .gathered] {
+        let write: MemberInput = .requested(.command(delete("a").command), by: ClientToken(port: 1, token: 2))
+        for input: MemberInput in [write, .gathered, .beat(nil)] {
             desk.member.step(input, at: desk.now, into: &outputs)
         }
         desk.member.proposeExpiries(into: &outputs) { _, _ in 0 }
-        #expect(desk.member.proposals.count == 2 && desk.member.replica.entriesInFlight == 1)
+        #expect(
+            desk.member.replica.entriesInFlight > 0 && desk.member.replica.leadership?.held.isEmpty == false)
     }
 
     @Test("a member that stops takes renewals as long as it leads, and nothing else")

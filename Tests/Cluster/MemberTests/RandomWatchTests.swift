@@ -166,7 +166,12 @@ private struct RandomWatchRun {
 
     private mutating func onEvents(_ batch: WatchBatch, for id: Int) throws {
         var watch: Watch = try #require(watches[id], context)
-        let expected: [Change] = due(watch, through: batch.revision)
+        var expected: [Change] = due(watch, through: batch.revision)
+        // A compaction may have removed the previous value.
+        for (index, event) in zip(expected.indices, batch.events)
+        where event.previous == nil && event.revision <= world.ledger.compactRevision {
+            expected[index].previous = nil
+        }
         try #require(!expected.isEmpty && batch.events == expected && batch.revision <= head, context)
         let outstanding: Int = watch.unconsumed.reduce(batch.bytes, +)
         try #require(watch.unconsumed.isEmpty || outstanding <= world.hub.settings.watcherLimitBytes, context)
