@@ -89,7 +89,9 @@ private struct Machines {
 }
 
 @Suite("Machines that are reverted with their memory") struct RevertedMachineTests {
-    @Test("a reverted member elects no leader with a witness, whichever of them sees the new connection", arguments: [2, 3] as [UInt64])
+    @Test(
+        "a reverted member elects no leader with a witness, whichever of them sees the new connection",
+        arguments: [2, 3] as [UInt64])
     func noElection(observer: UInt64) throws {
         var machines = try Machines()
         let snapshot: MemberDesk = machines[2]
@@ -141,7 +143,9 @@ private struct Machines {
         #expect(machines.chosen(at: 1) < last)
     }
 
-    @Test("a member that was only cut off keeps its vote, and a request that it forwards during the check is chosen")
+    @Test(
+        "a member that was only cut off keeps its vote, and a request that it forwards during the check is chosen"
+    )
     func pause() throws {
         var machines = try Machines()
         machines.cuts = [[1, 2], [2, 3]]
@@ -180,7 +184,9 @@ private struct Machines {
         #expect(machines.ended.isEmpty && !machines.hasConflict)
     }
 
-    @Test("a revert that no running member can notice is a conflict once it has led to different chosen entries")
+    @Test(
+        "a revert that no running member can notice is a conflict once it has led to different chosen entries"
+    )
     func fork() throws {
         var machines = try Machines()
         machines.cuts = [[1, 3], [2, 3]]

@@ -49,11 +49,15 @@ import Testing
         var state = ReplicaDurableState(bootstrap: Configuration(voters: [1, 2, 3].map { ProcessID($0) }))
         let entries: [Entry] = (1...10).map(Self.entry)
         try state.absorb(
-            .accepted(.init(ballot: Self.position(0).promised, first: Slot(1), entries: entries, chosenUpTo: .zero)))
+            .accepted(
+                .init(ballot: Self.position(0).promised, first: Slot(1), entries: entries, chosenUpTo: .zero))
+        )
         return state
     }
 
-    @Test("a restarted member accounts for its WAL, and for the last write that it repairs", arguments: [false, true])
+    @Test(
+        "a restarted member accounts for its WAL, and for the last write that it repairs",
+        arguments: [false, true])
     func restart(isRepairing: Bool) throws {
         for (mark, isForgotten) in [
             (Self.mark(10), false), (Self.mark(11), !isRepairing), (Self.mark(0, round: 2), true),
@@ -251,7 +255,8 @@ import Testing
         var desk: MemberDesk = try started()
         var recovered = ReplicaDurableState(bootstrap: desk.member.replica.configuration)
         desk.member.voteMemory = VoteMemory(
-            stored: record, settings: desk.member.replica.settings, run: 7, isCopy: false, recovered: &recovered)
+            stored: record, settings: desk.member.replica.settings, run: 7, isCopy: false,
+            recovered: &recovered)
         var other: VoteReport = report()
         other.landmarks = Landmarks([Landmark(.noop, at: Slot(5))])
         desk.tell(.received(.votes(other), from: ProcessID(2)))
