@@ -25,7 +25,8 @@ extension MemberCore {
 
         // No request waits for something that has already happened, or that will not happen.
         expect(
-            pending.count { $0.isHeld } <= proposals.held.count, "a proposal waits for a leader and is not listed")
+            pending.count { $0.isHeld } <= proposals.held.count,
+            "a proposal waits for a leader and is not listed")
         expect(
             staging.queue.count == staging.queue.large.count || staging.heldAccount != nil,
             "writes are held back although no command is being staged")
@@ -39,8 +40,11 @@ extension MemberCore {
 
         // The store holds only chosen entries, and has one writer.
         expect(
-            applier.applied <= replica.chosenUpTo, "applied \(applier.applied), but chose \(replica.chosenUpTo)")
-        expect(storage.renewal.stored <= applier.applied, "flushed \(storage.renewal.stored), but applied \(applier.applied)")
+            applier.applied <= replica.chosenUpTo,
+            "applied \(applier.applied), but chose \(replica.chosenUpTo)")
+        expect(
+            storage.renewal.stored <= applier.applied,
+            "flushed \(storage.renewal.stored), but applied \(applier.applied)")
         expect(!(isBatchAway && storage.checkpoints.isInstalling), "a checkpoint is installed during a batch")
         expect(
             !(glance.isBatchDue || glance.isCompactionDue) || !(isBatchAway || storage.isSuspended),

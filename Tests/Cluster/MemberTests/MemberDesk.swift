@@ -36,7 +36,8 @@ struct MemberDesk {
         change(&settings)
         let now = now
         var durable = recovered ?? ReplicaDurableState(storedUpTo: .zero, configuration)
-        let voteMemory = VoteMemory(stored: nil, settings: replica, run: 1, isCopy: false, recovered: &durable)
+        let voteMemory = VoteMemory(
+            stored: nil, settings: replica, run: 1, isCopy: false, recovered: &durable)
         member = try store.read { reader in
             try MemberCore(
                 settings: settings, replica: Replica(settings: replica, recovered: durable),
@@ -51,7 +52,9 @@ struct MemberDesk {
         for _ in 0..<2 {
             for case (.votes(let report), _) in peer.sent { tell(.received(.votes(report), from: other)) }
             peer.sent = []
-            for case (.votes(let report), other) in sent { peer.tell(.received(.votes(report), from: member.me)) }
+            for case (.votes(let report), other) in sent {
+                peer.tell(.received(.votes(report), from: member.me))
+            }
         }
         sent = []
     }

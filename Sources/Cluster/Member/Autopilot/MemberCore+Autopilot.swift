@@ -107,7 +107,8 @@ extension MemberCore {
         else { return }
         // Each attempt pauses writes, so a preferred member that keeps losing the leadership is tried less and less often.
         let longest: TimeSpan = .seconds(300)
-        let doubled: TimeSpan = supervision.nextPreference + longest < now ? .zero : supervision.preferencePause * 2
+        let doubled: TimeSpan =
+            supervision.nextPreference + longest < now ? .zero : supervision.preferencePause * 2
         let pause: TimeSpan = max(settings.electionTimeout * 5, min(doubled, longest))
         supervision.preferencePause = pause
         supervision.nextPreference = now + pause

@@ -66,7 +66,9 @@ extension MemberCore {
         } else if let until: Instant = supervision.diskAlarmUntil, now < until {
             setNoSpace(false, &outputs)
         }
-        guard storage.space.isDiskShort, !storage.space.isDiskFull, canReachLeader, supervision.nextDiskProbe <= now else { return }
+        guard storage.space.isDiskShort, !storage.space.isDiskFull, canReachLeader,
+            supervision.nextDiskProbe <= now
+        else { return }
         // The store and the WAL ask for disk space only when they write, and the cluster may be idle.
         supervision.nextDiskProbe = now + .seconds(2)
         propose(ClusterSettings.emptyCommand, .publishMember)

@@ -43,7 +43,8 @@ struct MemoryHost {
         settings.limits = limits
         let applied = try store.read { Slot(try AppliedState.slot(in: $0)) }
         var recovered = ReplicaDurableState(storedUpTo: applied, Configuration(voters: [Self.process]))
-        let voteMemory = VoteMemory(stored: nil, settings: replica, run: 1, isCopy: false, recovered: &recovered)
+        let voteMemory = VoteMemory(
+            stored: nil, settings: replica, run: 1, isCopy: false, recovered: &recovered)
         member = try store.read { reader in
             try MemberCore(
                 settings: settings, replica: Replica(settings: replica, recovered: recovered),
@@ -98,7 +99,8 @@ struct MemoryHost {
             // What is in memory keeps no room to spare.
             if case .defragment = request { return answer(client, .success(.done)) }
             if case .command(let payload) = request,
-                store.countRows(of: .forCommand(in: payload), upTo: SizeProbe.largeRows) == SizeProbe.largeRows
+                store.countRows(of: .forCommand(in: payload), upTo: SizeProbe.largeRows)
+                    == SizeProbe.largeRows
             {
                 tell(.largeCommandRequested(payload, by: client))
             } else {

@@ -63,7 +63,8 @@ extension MemberCore {
     }
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
-        guard !pauseLeasesDuringLongBatch(), !storage.space.isLogFull, !applier.ledger.migration.isReadOnly else {
+        guard !pauseLeasesDuringLongBatch(), !storage.space.isLogFull, !applier.ledger.migration.isReadOnly
+        else {
             return
         }
         if applier.ledger.migration.importedSpace != nil || !applier.ledger.migration.heldLeases.isEmpty {
@@ -74,7 +75,8 @@ extension MemberCore {
             // They are due again as soon as the staged command has been proposed.
             leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
         }
-        for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !staging.queue.isExpiring(lease) {
+        for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !staging.queue.isExpiring(lease)
+        {
             expiries.add(lease)
         }
         expiries.isDue = !expiries.isEmpty

@@ -50,9 +50,12 @@ extension MemberCore {
     /// Who was taken in for a vote gets it once it is there and has all that was chosen at the last beat.
     mutating func keepVotePromises(_ outputs: inout [MemberOutput]) {
         defer { supervision.chosenAtLastBeat = replica.chosenUpTo }
-        guard isLeading, !isStopping, let chosenAtLastBeat: Slot = supervision.chosenAtLastBeat else { return }
+        guard isLeading, !isStopping, let chosenAtLastBeat: Slot = supervision.chosenAtLastBeat else {
+            return
+        }
         let next = applier.members.first {
-            $0.awaitsVote && peers.reached.contains(ProcessID($0.id)) && isStableEnoughToVote(ProcessID($0.id))
+            $0.awaitsVote && peers.reached.contains(ProcessID($0.id))
+                && isStableEnoughToVote(ProcessID($0.id))
                 && replica.mayPromote(ProcessID($0.id), having: chosenAtLastBeat)
         }
         if let next { propose(.promote(ProcessID(next.id)), .own(.promote), &outputs) }

@@ -265,7 +265,8 @@ extension MemberCore {
         reads.arrived = []
         stopLeases(&outputs)
         let waiting: [ClientToken] =
-            storage.compaction.takeAll() + transfer.takeAll() + revisionWaiters.takeAll() + storage.renewal.takeWaiters()
+            storage.compaction.takeAll() + transfer.takeAll() + revisionWaiters.takeAll()
+            + storage.renewal.takeWaiters()
             + staging.queue.takeAll().compactMap(\.client)
         for client in waiting {
             outputs.append(.answer(client, .failure(.stopped)))

@@ -28,7 +28,8 @@ extension MemberCore {
 
     private func isUnderstood(version: UInt8, of space: SpaceID, by member: ProcessID) -> Bool {
         peers.answerFromHandshake(of: member, version: version, space: space)
-            ?? (hasNeverStarted(member) || versionRecord?.lists(member, version: version, space: space) == true)
+            ?? (hasNeverStarted(member)
+                || versionRecord?.lists(member, version: version, space: space) == true)
     }
 
     /// No command can stop such a learner. One that is joining gets its name before it starts, and may never start.

@@ -43,7 +43,8 @@ struct PeerState: Sendable {
         let known: [ProcessID] = others.filter {
             kept.contains($0) || reached.contains($0) && lastHandshake(of: $0) != nil
         }
-        return known.isEmpty ? nil : VersionRecord(commands: Self.ownVersions, members: (known + [me]).sorted())
+        return known.isEmpty
+            ? nil : VersionRecord(commands: Self.ownVersions, members: (known + [me]).sorted())
     }
 
     private func lastHandshake(of peer: ProcessID) -> CommandVersions? {

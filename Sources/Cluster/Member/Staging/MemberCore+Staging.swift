@@ -62,7 +62,8 @@ extension MemberCore {
         var progress: StagingProgress =
             earlier.flatMap { $0.id == staged.id ? $0 : nil } ?? StagingProgress(staged, at: now)
         progress.follow(staged, at: now)
-        let hasProposer: Bool = isOwnStaged || progress.isProposed || peers.reached.contains(staged.id.process)
+        let hasProposer: Bool =
+            isOwnStaged || progress.isProposed || peers.reached.contains(staged.id.process)
         guard hasProposer, isServing, !progress.isHopeless(at: now),
             !progress.hasWaited(settings.limits.requestTimeout, at: now)
         else { return applier.forgetStaged() }
@@ -99,7 +100,8 @@ extension MemberCore {
     /// Nil if the command cannot be staged now.
     private func announcement(of payload: Payload) -> Command? {
         guard isServing, applier.ledger.allowsStaging,
-            !(storage.space.isWanting && takesRoom(payload)), payload.count <= settings.limits.commandBytes / 2
+            !(storage.space.isWanting && takesRoom(payload)),
+            payload.count <= settings.limits.commandBytes / 2
         else { return nil }
         return StagingCommand.announce(payload.withUnsafeBytes { [UInt8]($0) }).command
     }

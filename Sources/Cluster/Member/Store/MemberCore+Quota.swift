@@ -27,7 +27,8 @@ extension MemberCore {
     package var spaceShortages: [SpaceShortage] {
         var shortages: [SpaceShortage] = []
         if storage.space.isOverQuota {
-            shortages.append(.quota(usedBytes: storage.space.countedBytes, quotaBytes: settings.limits.quotaBytes))
+            shortages.append(
+                .quota(usedBytes: storage.space.countedBytes, quotaBytes: settings.limits.quotaBytes))
         }
         if storage.space.isStoreFull || storage.space.isStoreSpaceLow { shortages.append(.storeDisk) }
         if storage.space.isLogFull || storage.space.isLogSpaceLow { shortages.append(.logDisk) }
@@ -62,7 +63,9 @@ extension MemberCore {
             reads.arrived.append(.quotaCheck)
         case .catchingUp: break
         case .compacting:
-            guard !hasCompactionLeft, !storage.renewal.isUnderWay, !storage.durablePoint.isUnderWay else { return }
+            guard !hasCompactionLeft, !storage.renewal.isUnderWay, !storage.durablePoint.isUnderWay else {
+                return
+            }
             storage.space.quotaCheck = .flushing
             storage.durablePoint.begin(at: now)
             outputs.append(.makeDurable(upTo: applier.applied))
@@ -74,6 +77,8 @@ extension MemberCore {
     }
 
     mutating func onQuotaCheckRead(succeeded: Bool) {
-        if storage.space.quotaCheck == .catchingUp { storage.space.quotaCheck = succeeded ? .compacting : .idle }
+        if storage.space.quotaCheck == .catchingUp {
+            storage.space.quotaCheck = succeeded ? .compacting : .idle
+        }
     }
 }

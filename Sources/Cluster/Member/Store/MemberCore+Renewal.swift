@@ -152,7 +152,8 @@ extension MemberCore {
         outputs.append(
             .report(
                 .storeMadeAnew(
-                    took: now.since(copy.begun), isWanted: storage.renewal.hasWaiters || copy.source == .point,
+                    took: now.since(copy.begun),
+                    isWanted: storage.renewal.hasWaiters || copy.source == .point,
                     isAsked: storage.renewal.hasWaiters)))
         endCopy(nil, &outputs)
         onStored(standing.durable, &outputs)

@@ -81,7 +81,8 @@ extension MemberCore {
     /// Whether a client waits for the removal, or writes may soon be refused for lack of the space that it frees.
     package var isCompactionUrgent: Bool {
         let quota: Int = settings.limits.quotaBytes
-        return storage.compaction.isAwaited || storage.space.isWanting || quota > 0 && storage.space.countedBytes > quota / 10 * 9
+        return storage.compaction.isAwaited || storage.space.isWanting
+            || quota > 0 && storage.space.countedBytes > quota / 10 * 9
     }
 
     mutating func onCompacted(_ step: CompactionStep, _ outputs: inout [MemberOutput]) {
@@ -143,7 +144,9 @@ extension MemberCore {
         storage.space.isOverQuota = quota > 0 && countedBytes > quota
         storage.space.isStoreSpaceLow = store.isSpaceLow
         storage.space.countedBytes = countedBytes
-        if storage.space.isStoreSpaceLow || storage.space.isOverQuota && isShortageCertain { raiseNoSpaceAlarm(&outputs) }
+        if storage.space.isStoreSpaceLow || storage.space.isOverQuota && isShortageCertain {
+            raiseNoSpaceAlarm(&outputs)
+        }
         checkQuota(&outputs)
         // With a tenth to spare, so that the alarm does not come and go with every write.
         if !storage.space.isWanting, quota <= 0 || countedBytes < quota / 10 * 9 { disarmNoSpace(&outputs) }

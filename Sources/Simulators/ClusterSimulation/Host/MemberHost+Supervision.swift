@@ -21,7 +21,9 @@ extension MemberHost {
 
     /// After each beat.
     mutating func followSupervision(_ outputs: inout [Output]) {
-        if member!.supervision.events.contains(.participationChanged(.withdrawn)) { pass(.withdrew, &outputs) }
+        if member!.supervision.events.contains(.participationChanged(.withdrawn)) {
+            pass(.withdrew, &outputs)
+        }
         member!.supervision.events = []
     }
 }

@@ -12,7 +12,8 @@ extension MemberHost {
     }
 
     private func countRows(of probe: SizeProbe?, upTo limit: Int) -> Int {
-        keeper.isSuspended ? 0 : min(limit, store.layers.countRows(of: probe, upTo: limit) * settings.rowWeight)
+        keeper.isSuspended
+            ? 0 : min(limit, store.layers.countRows(of: probe, upTo: limit) * settings.rowWeight)
     }
 
     mutating func proposeExpiriesWhenDue(_ outputs: inout [Output]) {
