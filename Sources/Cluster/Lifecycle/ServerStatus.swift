@@ -26,7 +26,8 @@ package struct ServerStatus: Hashable, Sendable {
 
     /// The server's name or ID for messages. Any process can send a name, so it is shortened and has no control characters.
     package var label: String {
-        let name = String(String.UnicodeScalarView(server.name.unicodeScalars.filter { $0.value >= 0x20 }.prefix(64)))
+        let name = String(
+            String.UnicodeScalarView(server.name.unicodeScalars.filter { $0.value >= 0x20 }.prefix(64)))
         return name.isEmpty ? String(server.id.rawValue, radix: 16) : "\"\(name)\""
     }
 
@@ -46,7 +47,8 @@ package struct ServerStatus: Hashable, Sendable {
     /// so it is no evidence.
     package func isAccident(beside other: ServerStatus) -> Bool {
         let mayBeCopy: Bool = other.cluster.isDeliberate && other.cluster.predecessors.isEmpty
-        return cluster.isBootstrapped && !mayBeCopy && hasOnlyVoters(of: other) && !other.hasOnlyVoters(of: self)
+        return cluster.isBootstrapped && !mayBeCopy && hasOnlyVoters(of: other)
+            && !other.hasOnlyVoters(of: self)
     }
 
     /// Whether this status could stop the receiver's cluster, so that it matters whether it is authentic.

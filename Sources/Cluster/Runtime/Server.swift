@@ -65,12 +65,16 @@ package final class Server: CoordinationService, @unchecked Sendable {
     ///
     /// - Parameter wait: With it, a damaged store is repaired, which may mean waiting for another member. It waits for up to
     ///   that many milliseconds, and returns false to cancel the start. The caller must follow `ExitReason.sequel`.
-    package static func start(_ options: ServerOptions, wait: (@Sendable (Int) -> Bool)? = nil) throws -> Server {
+    package static func start(_ options: ServerOptions, wait: (@Sendable (Int) -> Bool)? = nil) throws
+        -> Server
+    {
         try start(options, wait: wait, openStore: { path in try openLMDBStore(path, options) })
     }
 
     /// Tests bring stores that fail on purpose.
-    static func start(_ options: ServerOptions, wait: StoreRepair.Wait? = nil, openStore: @escaping StoreOpener) throws -> Server {
+    static func start(
+        _ options: ServerOptions, wait: StoreRepair.Wait? = nil, openStore: @escaping StoreOpener
+    ) throws -> Server {
         var options: ServerOptions = options
         options.canRestart = wait != nil
         let ownLoops =
@@ -150,7 +154,8 @@ package final class Server: CoordinationService, @unchecked Sendable {
             clusterID: identity.clusterID, own: identity.memberID, formation: storage.formation, loop: loop,
             frameLimit: 2 * options.limits.commandBytes, times: times, encryption: options.peerEncryption,
             host: inbox, checkpoints: importer, instruments: instruments,
-            commands: CommandVersions(of: options.families), hints: AddressHints(members: options.initialCluster),
+            commands: CommandVersions(of: options.families),
+            hints: AddressHints(members: options.initialCluster),
             keys: storage.keys, report: report)
         keeper = StoreMaintenance(
             store: store, folders: folders, host: inbox, instruments: instruments, families: options.families,
@@ -160,7 +165,8 @@ package final class Server: CoordinationService, @unchecked Sendable {
             log: recovery.log, markers: recovery.markers, host: inbox, network: network,
             instruments: instruments)
         scrubber = StoreScrubber(
-            store: store, interval: options.scrubInterval, peers: KnownPeers(directory, own: identity.memberID),
+            store: store, interval: options.scrubInterval,
+            peers: KnownPeers(directory, own: identity.memberID),
             board: board, host: inbox,
             deletions: DeletionMonitor(logDirectory: claimed.logDirectory) { folders.requiredPaths },
             metrics: integrityMetrics, health: instruments.health,
@@ -184,7 +190,9 @@ package final class Server: CoordinationService, @unchecked Sendable {
         (network.exporter, network.lifecycle) = (exporter, lifecycle)
         (network.ownName, network.datacenterHash) = (options.name, options.datacenterHash)
         if options.canRestart, !identity.isJoining, !isRestored {
-            network.restartToJoin = { [options] in try Rejoining.order(joining: [$0.description], for: options) }
+            network.restartToJoin = { [options] in
+                try Rejoining.order(joining: [$0.description], for: options)
+            }
         }
         network.locator = PeerLocator(options, own: identity.memberID, board: board)
         network.admission = MemberAdmission(

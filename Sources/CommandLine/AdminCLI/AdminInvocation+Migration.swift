@@ -85,7 +85,8 @@ extension AdminInvocation {
         let consequence: String =
             status.migration?.from == SourceKind.synod.rawValue
             ? " The primary will be stopped as soon as this cluster reaches it, and keeps its data." : ""
-        return "This cluster will accept writes even if the source has later ones or still runs.\(consequence) Continue?"
+        return
+            "This cluster will accept writes even if the source has later ones or still runs.\(consequence) Continue?"
     }
 
     func requestOfMigration(isCutover: Bool) throws -> Int32 {

@@ -30,7 +30,8 @@ package struct PoolAdmission: Sendable {
         var tags: [String: String] = [Self.clusterTag: cluster]
         tags[Self.formationTag] = formation
         if !predecessors.isEmpty {
-            tags[Self.predecessorsTag] = predecessors.prefix(Self.maxTaggedPredecessors).joined(separator: ",")
+            tags[Self.predecessorsTag] = predecessors.prefix(Self.maxTaggedPredecessors).joined(
+                separator: ",")
         }
         return tags
     }

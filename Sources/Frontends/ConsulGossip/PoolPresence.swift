@@ -68,7 +68,9 @@ actor PoolPresence {
             admission.ownAddresses[member.name] = member.isRunning ? member.address : nil
         }
         // The survivor of a recovery keeps its address.
-        for member in members where admission.isSuccessor(member) { admission.ownAddresses[member.name] = nil }
+        for member in members where admission.isSuccessor(member) {
+            admission.ownAddresses[member.name] = nil
+        }
         admission.ownAddresses[server.nodeName] = address
         pool.admission.withLock { $0 = admission }
         guard host.isMember else { return enter(as: own, admission) }

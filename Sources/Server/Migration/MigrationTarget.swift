@@ -122,7 +122,9 @@ final class MigrationTarget {
         )
         if jumps { command.jump = clock }
         // A standby that release 0.5 has created has no `keptSecret` yet. During an alarm, only an empty batch is accepted.
-        if record.keptSecret.isEmpty, server.status.alarms.isEmpty { batch.accessVersion = record.source.secret }
+        if record.keptSecret.isEmpty, server.status.alarms.isEmpty {
+            batch.accessVersion = record.source.secret
+        }
         if record.importedSpace == nil {
             command.sourceTerm =
                 changes.term.map { $0 + Self.termMargin } ?? clock.counter(after: server.status.term)

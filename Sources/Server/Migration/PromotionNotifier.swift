@@ -51,7 +51,9 @@ final class PromotionNotifier: Sendable {
 
     private func forcedPromotion() -> MigrationRecord? {
         guard isResponsible,
-            let promotion: MigrationRecord = try? server.read({ try MigrationRecord.read(from: $0)?.promotion })
+            let promotion: MigrationRecord = try? server.read({
+                try MigrationRecord.read(from: $0)?.promotion
+            })
         else { return nil }
         return promotion.request.isForced && !promotion.keptSecret.isEmpty ? promotion : nil
     }
@@ -94,10 +96,15 @@ final class PromotionNotifier: Sendable {
                 _ = try client.send(
                     .POST, "standby/fence", ["number": "\(promotion.attempt)"],
                     patienceSeconds: Self.patienceSeconds)
-                return (.fenced, member + " has a server of an earlier release, whose cluster is now fenced; stop it")
+                return (
+                    .fenced,
+                    member + " has a server of an earlier release, whose cluster is now fenced; stop it"
+                )
             }
         } catch let failure as AdminFailure where failure.status == 403 {
-            return (.unrelated, member + " has a server that is not this cluster's primary, and it keeps running")
+            return (
+                .unrelated, member + " has a server that is not this cluster's primary, and it keeps running"
+            )
         } catch {
             let reason: String = MigrationFailure(error).description
             let cause: LogLine = " does not take the order to stop, which is repeated: \(reason, as: "error")"

@@ -29,7 +29,9 @@ import Testing
         var roster = Roster()
         (roster.clusterID, roster.epoch) = (cluster, epoch)
         roster.members = [Roster.Entry(id: ProcessID(1), name: "b", peerURLs: [Self.other])]
-        if let own { roster.members.append(Roster.Entry(id: ProcessID(own), name: "a", peerURLs: [Self.url])) }
+        if let own {
+            roster.members.append(Roster.Entry(id: ProcessID(own), name: "a", peerURLs: [Self.url]))
+        }
         return roster
     }
 
@@ -60,7 +62,9 @@ import Testing
 
     @Test("a server takes its place from the member that knows the latest configuration")
     func latestRoster() {
-        func joining(_ rosters: [Roster]) -> Discovery { asked(.initialCluster, mayBootstrap: false, rosters) }
+        func joining(_ rosters: [Roster]) -> Discovery {
+            asked(.initialCluster, mayBootstrap: false, rosters)
+        }
         #expect(joining([]).delay == .noMemberResponds)
         #expect(joining([roster(epoch: 0, own: 4)]).delay == .noMemberResponds)
         #expect(joining([roster(own: nil)]).delay == .notAdded)
@@ -78,7 +82,8 @@ import Testing
         #expect(place(asked(.initialCluster, [roster(cluster: 8, own: 2)])) == [8, 2])
     }
 
-    @Test("a server that has seen its cluster waits to be added, and does not bootstrap when that falls silent")
+    @Test(
+        "a server that has seen its cluster waits to be added, and does not bootstrap when that falls silent")
     func waitingToBeAdded() {
         for source: Discovery.Source in [.initialCluster, .memberFile] {
             var search: Discovery = asked(source, [roster(own: nil)])
@@ -109,7 +114,8 @@ import Testing
         let early: BootstrapAgreement.Report? = contacted.onRequest(from: member, at: .zero)
         #expect(early == nil)
         contacted.onContact(
-            ClusterContact(clusterID: 7, formation: 1, sender: ProcessID(5), receiver: ProcessID(2)), from: "b")
+            ClusterContact(clusterID: 7, formation: 1, sender: ProcessID(5), receiver: ProcessID(2)),
+            from: "b")
         listen(&contacted)
         #expect(contacted.delay == .formerCluster(7, address: "b"))
         _ = contacted.onRequest(from: member, at: .zero)
@@ -127,7 +133,8 @@ import Testing
         listen(&search)
         #expect(search.phase == .done(.bootstrap([Self.candidate])))
         contacted.onContact(
-            ClusterContact(clusterID: 9, formation: 1, sender: ProcessID(5), receiver: ProcessID(2)), from: "b")
+            ClusterContact(clusterID: 9, formation: 1, sender: ProcessID(5), receiver: ProcessID(2)),
+            from: "b")
         listen(&contacted)
         #expect(contacted.phase == .listening && contacted.delay == .formerCluster(9, address: "b"))
     }

@@ -34,7 +34,8 @@ import Testing
 
     @Test("a variant without a rule is refuted", arguments: LifecycleFlaw.allCases)
     func refutes(flaw: LifecycleFlaw) {
-        let result: CheckResult<LifecycleModel> = Checker(LifecycleModel(bounds: Self.twoFaults, flaw: flaw)).run()
+        let result: CheckResult<LifecycleModel> = Checker(LifecycleModel(bounds: Self.twoFaults, flaw: flaw))
+            .run()
         #expect(result.counterexample?.property == flaw.brokenRule.rawValue)
     }
 }

@@ -248,7 +248,9 @@ struct LifecycleWorld: Hashable, Sendable {
             servers[server].disk?.wasReplaced = true
             for member: Int in Self.all where member != server && isPeer(member, of: server) {
                 tell(member, from: server)
-                if servers[member].process?.core.exit == nil { brokenRules.append(.stoppedServerTellsMembers) }
+                if servers[member].process?.core.exit == nil {
+                    brokenRules.append(.stoppedServerTellsMembers)
+                }
             }
         }
         stop(server)

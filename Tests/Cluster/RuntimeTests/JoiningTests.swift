@@ -60,7 +60,9 @@ struct JoiningTests {
         let client = TestClient(cluster.servers["n1"]!)
         try client.call(put("before", "v"))
         var unknown = cluster.options("n4")
-        #expect(try !ClusterSearch.complete(&unknown) { _ in false } && cluster.hasLogged("is waiting to be added"))
+        #expect(
+            try !ClusterSearch.complete(&unknown) { _ in false }
+                && cluster.hasLogged("is waiting to be added"))
         let id = try takeIn("n4", cluster, by: client)
         let joined = try cluster.start("n4")
         #expect(joined.status.memberID == id)
@@ -90,7 +92,8 @@ struct JoiningTests {
         let running = try cluster.start("n4")
         #expect(eventually { cluster.servers["n4"]!.status.leaderID != 0 })
         try change(.remove(ProcessID(first)), by: client)
-        #expect(eventually(within: 20) { running.exitMessage.contains("permanently removed from the cluster") })
+        #expect(
+            eventually(within: 20) { running.exitMessage.contains("permanently removed from the cluster") })
         cluster.stop("n4")
 
         try FileManager.default.removeItem(atPath: "\(cluster.directory)/n4")
@@ -101,7 +104,8 @@ struct JoiningTests {
         cluster.stop("n4")
         try change(.remove(ProcessID(second)), by: client)
         let returning = try cluster.start("n4")
-        #expect(eventually(within: 20) { returning.exitMessage.contains("permanently removed from the cluster") })
+        #expect(
+            eventually(within: 20) { returning.exitMessage.contains("permanently removed from the cluster") })
     }
 
     @Test("who was away while all others changed finds those that are there now")

@@ -92,8 +92,10 @@ import Testing
                     serviceAddress: pick("", "10.0.0.2", "10.0.0.3"), status: pick("passing", "critical"))
             case 1: world.apply(.deregister(node: node, service: pick(service, nil), check: nil))
             case 2:
-                world.apply(.deregister(node: node, service: nil, check: pick("check-\(service)", "serfHealth")))
-            case 3: world.apply(.updateCheck(node: node, check: "check-\(service)", status: "other", output: ""))
+                world.apply(
+                    .deregister(node: node, service: nil, check: pick("check-\(service)", "serfHealth")))
+            case 3:
+                world.apply(.updateCheck(node: node, check: "check-\(service)", status: "other", output: ""))
             case 4:
                 var registration = CatalogRegistration(CatalogNode(name: node, address: "10.0.0.3"))
                 var check = CatalogCheck(id: "serfHealth")

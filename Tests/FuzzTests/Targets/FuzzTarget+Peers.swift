@@ -71,7 +71,8 @@ private enum PeerBodies {
             candidate: JoinCandidate(name: "a", peerURLs: ["http://a:1"]), token: 1, expected: 3)
         report.proposal = [report.candidate]
         var status = ServerStatus(
-            cluster: ClusterIdentity(clusterID: 1, formation: 2, predecessors: [3]), server: roster.members[0],
+            cluster: ClusterIdentity(clusterID: 1, formation: 2, predecessors: [3]),
+            server: roster.members[0],
             members: roster.members)
         (status.joinList, status.replacement) = (["http://a:1"], Replacement(.recovery, evidence: "b"))
         let head = try ImportedStore.sample().read { try CheckpointHead(of: $0) }

@@ -3,7 +3,8 @@ extension CatalogReader {
     /// differently.
     package func relinkingOperations(for serviceID: String, on node: String) throws -> [PlaceOperation] {
         // A service that has not changed since its creation has only ever had one spelling.
-        guard let service = try registeredService(serviceID, on: node), service.modified != service.created else {
+        guard let service = try registeredService(serviceID, on: node), service.modified != service.created
+        else {
             return []
         }
         return try checks(of: node)

@@ -195,7 +195,9 @@ package struct Discovery: Sendable {
         case (.commit, .listen): delay = nil
         case (.wait(let obstacle), _): delay = .bootstrap(obstacle)
         }
-        if let formerClusterID, clusterID == 0 { delay = .formerCluster(formerClusterID, address: contactAddress) }
+        if let formerClusterID, clusterID == 0 {
+            delay = .formerCluster(formerClusterID, address: contactAddress)
+        }
         return agreement.addresses
     }
 
@@ -207,7 +209,8 @@ package struct Discovery: Sendable {
     }
 
     /// Returns the answer to another server's join request, or nil if it gets none.
-    package mutating func onRequest(from other: JoinCandidate, at now: Instant) -> BootstrapAgreement.Report? {
+    package mutating func onRequest(from other: JoinCandidate, at now: Instant) -> BootstrapAgreement.Report?
+    {
         // A server with initial members of its own takes no part in the bootstrap of others.
         guard phase == .listening, settings.source == .addresses || formerClusterID != nil else { return nil }
         agreement.learn(other.peerURLs, at: now)

@@ -47,7 +47,8 @@ enum SoleSurvivor {
             let members: [Successions.FormerMember] = formerMembers.flatMap { (member: Identity.Member) in
                 member.peerURLs.map { Successions.FormerMember(id: member.id.rawValue, peerURL: $0) }
             }
-            let entry = Successions.Entry(successor: formation.nonce, predecessor: predecessor, members: members)
+            let entry = Successions.Entry(
+                successor: formation.nonce, predecessor: predecessor, members: members)
             try store.write { try Successions.add(entry, in: $0) }
         }
         try store.synchronize()

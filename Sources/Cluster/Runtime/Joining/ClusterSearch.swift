@@ -48,7 +48,8 @@ package final class ClusterSearch: @unchecked Sendable {
         let settings = Discovery.Settings(
             source: options.join == nil ? context.source : .addresses, own: options.joinReport(),
             recipient: ClusterContact.Recipient(
-                clusterID: identity.clusterID, memberID: identity.memberID, settings: options.contactSettings()),
+                clusterID: identity.clusterID, memberID: identity.memberID,
+                settings: options.contactSettings()),
             initialMembers: identity.members, mayBootstrap: options.clusterState == .new,
             listeningTime: PeerReachability.canBeContacted(options)
                 ? BootstrapGuard.listeningTime(redialInterval: redialInterval) : .zero)
@@ -89,7 +90,8 @@ package final class ClusterSearch: @unchecked Sendable {
                 listener = try CandidateListener(
                     options, on: loop, contacted: { self.discovery.onContact($0, from: $1) },
                     answer: {
-                        self.discovery.onRequest(from: $0.report.candidate, at: MonotonicClock.now()).map(JoinAnswer.empty)
+                        self.discovery.onRequest(from: $0.report.candidate, at: MonotonicClock.now()).map(
+                            JoinAnswer.empty)
                     })
             }
             let next: Discovery.Phase = try loop.flatSubmit { self.round() }.wait()
@@ -201,7 +203,9 @@ extension ServerOptions {
         case .proceed: break
         case .join(let found): (clusterState, place) = (.existing, found)
         case .bootstrap(let members):
-            (clusterState, initialCluster) = (.new, members.map { .init(name: $0.name, peerURLs: $0.peerURLs) })
+            (clusterState, initialCluster) = (
+                .new, members.map { .init(name: $0.name, peerURLs: $0.peerURLs) }
+            )
         case .searchByAddress(let expected):
             search(initialCluster.flatMap(\.peerURLs), expecting: expected)
             return false
@@ -210,9 +214,11 @@ extension ServerOptions {
         case .twoClusters(let first, let second, let address):
             throw ServerError(
                 .badOptions,
-                "--join leads to two clusters, \(hex(first)) and \(hex(second)) (at \(address)); list only one")
+                "--join leads to two clusters, \(hex(first)) and \(hex(second)) (at \(address)); list only one"
+            )
         case .noOtherMember:
-            throw ServerError(.badOptions, "cannot join an existing cluster: --initial-cluster lists no other member")
+            throw ServerError(
+                .badOptions, "cannot join an existing cluster: --initial-cluster lists no other member")
         }
         return true
     }

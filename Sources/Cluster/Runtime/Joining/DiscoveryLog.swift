@@ -51,7 +51,8 @@ struct DiscoveryLog {
 
     private func text(_ delay: Discovery.Delay) -> String? {
         switch delay {
-        case .noMemberResponds: "cannot join the existing cluster: no member responds; retrying until one does"
+        case .noMemberResponds:
+            "cannot join the existing cluster: no member responds; retrying until one does"
         case .notAdded:
             "the cluster is running and has no member at \(own.candidate.peerURLs.joined(separator: ",")), so this "
                 + "server is waiting to be added; \(wayIn)"

@@ -33,7 +33,9 @@ enum LifecycleFiles {
         {
             state.formation = owner.formation?.nonce ?? (owner.isOfFirstFormat ? 0 : nil)
         }
-        (state.hasLeft, state.isDuplicate, state.wasForced) = (exists(left), exists(duplicate), exists(forced))
+        (state.hasLeft, state.isDuplicate, state.wasForced) = (
+            exists(left), exists(duplicate), exists(forced)
+        )
         state.replacement = try text(replaced).map(mark(in:))
         state.order = try text(order).map { try order(in: $0, path: path) }
         return state
@@ -98,7 +100,8 @@ enum LifecycleFiles {
         if words.count > 2, words[0] == "set-aside" {
             return .setAside(folder: words[1], joining: Array(words[2...]))
         }
-        throw ServerError(.damaged, "\(path)/\(order) is damaged; delete it, and run synod admin recover again")
+        throw ServerError(
+            .damaged, "\(path)/\(order) is damaged; delete it, and run synod admin recover again")
     }
 
     private static func mark(in text: String) -> ReplacementMark {

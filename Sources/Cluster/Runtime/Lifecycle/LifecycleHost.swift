@@ -45,8 +45,10 @@ final class LifecycleHost: Sendable {
         var status = ServerStatus(cluster: cluster, server: server, members: network.roster.members)
         let member: MemberGlance = board.current.member
         (status.token, status.joinList, status.hasQuorum) = (token, joinList, member.leader != nil)
-        return step(.observed(status, leaderHeard: member.leaderHeard, isLeader: member.isLeading), in: network)
-            .status
+        return step(
+            .observed(status, leaderHeard: member.leaderHeard, isLeader: member.isLeading), in: network
+        )
+        .status
     }
 
     @discardableResult
@@ -65,7 +67,9 @@ final class LifecycleHost: Sendable {
         }
         let known: [Conflict] = before.conflicts
         for conflict: Conflict in after.conflicts
-        where !known.contains(where: { ($0.kind, $0.server, $0.cluster) == (conflict.kind, conflict.server, conflict.cluster) }) {
+        where !known.contains(where: {
+            ($0.kind, $0.server, $0.cluster) == (conflict.kind, conflict.server, conflict.cluster)
+        }) {
             network.report(conflict.kind == .split ? .error : .warning, Self.line(for: conflict))
         }
         if before.readiness != .aside, after.readiness == .aside {

@@ -26,7 +26,8 @@ package enum Rejoining {
     package static func prepare(_ options: inout ServerOptions, _ report: Reporter) throws -> Bool {
         let state: DirectoryState = try LifecycleFiles.state(of: options.dataDirectory)
         guard
-            case .rejoin(let urls, let folder) = Lifecycle.start(on: state, isForced: options.forcesNewCluster)
+            case .rejoin(let urls, let folder) = Lifecycle.start(
+                on: state, isForced: options.forcesNewCluster)
         else { return false }
         if let folder {
             let directory = try DataDirectory.open(options.dataDirectory)

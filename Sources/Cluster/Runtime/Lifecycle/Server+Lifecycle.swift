@@ -22,7 +22,8 @@ extension Server {
             hasCaughtUp && !status.membersWithoutVote.contains(status.memberID) && !status.isRepairingWAL
         lifecycle.observe(in: network)
         let progress = StartProgress(
-            isMeasured: isMeasured, isPublished: status.leaderID != 0 && isKnown && isMeasured, canVote: canVote)
+            isMeasured: isMeasured, isPublished: status.leaderID != 0 && isKnown && isMeasured,
+            canVote: canVote)
         return lifecycle.step(.progressed(progress), in: network).readiness
     }
 

@@ -23,7 +23,8 @@ struct StatusMessage: Hashable, Sendable {
             for number: UInt64 in list { bytes.appendLittleEndian(number) }
         }
         bytes.append(urls: status.joinList)
-        bytes.append(status.replacement.flatMap { Self.kinds.firstIndex(of: $0.kind) }.map { UInt8($0 + 1) } ?? 0)
+        bytes.append(
+            status.replacement.flatMap { Self.kinds.firstIndex(of: $0.kind) }.map { UInt8($0 + 1) } ?? 0)
         bytes.appendCounted(Array((status.replacement?.evidence ?? "").utf8))
         var roster = Roster()
         roster.members = [status.server] + status.members
@@ -50,7 +51,8 @@ extension StatusMessage {
         let (predecessors, confirmed): ([UInt64], [UInt64]) = try (numbers(), numbers())
         let joinList: [String] = try reader.urls()
         let (kind, evidence): (Int, String) = try (Int(reader.byte()), reader.line())
-        let entries: [Roster.Entry] = try reader.counted().withUnsafeBytes { try Roster(decoding: $0) }.members
+        let entries: [Roster.Entry] = try reader.counted().withUnsafeBytes { try Roster(decoding: $0) }
+            .members
         guard let server: Roster.Entry = entries.first, kind <= Self.kinds.count else {
             throw PeerProtocolError.malformed
         }

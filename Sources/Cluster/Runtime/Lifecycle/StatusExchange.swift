@@ -68,14 +68,19 @@ final class StatusExchange: @unchecked Sendable {
     {
         let link: PeerLink? = network.link(to: member)
         let connected: PeerRoute? = link?.isConnected == true ? link?.route : nil
-        let routes: [PeerRoute] = connected.map { [$0] } ?? network.dialbackURLs(of: member).map { .dialling($0) }
+        let routes: [PeerRoute] =
+            connected.map { [$0] } ?? network.dialbackURLs(of: member).map { .dialling($0) }
         let message = StatusMessage(status: status, key: network.keys.own(for: member))
-        return EventLoopFuture.andAllComplete(routes.map { send(message, by: $0, in: network) }, on: network.loop)
+        return EventLoopFuture.andAllComplete(
+            routes.map { send(message, by: $0, in: network) }, on: network.loop)
     }
 
-    private func send(_ message: StatusMessage, by route: PeerRoute, isAuthentic: Bool = true, in network: PeerNetwork) -> EventLoopFuture<Void> {
+    private func send(
+        _ message: StatusMessage, by route: PeerRoute, isAuthentic: Bool = true, in network: PeerNetwork
+    ) -> EventLoopFuture<Void> {
         PeerInquiry.status(
-            message, route, by: network.encryption, on: network.loop, within: IdentityProbe(network: network).timeout
+            message, route, by: network.encryption, on: network.loop,
+            within: IdentityProbe(network: network).timeout
         ).map { (answer: ServerStatus) in
             let address: String = route.url?.host ?? "a member's address"
             network.lifecycle?.step(.heard(answer, address: address, isAuthentic: isAuthentic), in: network)
@@ -99,7 +104,11 @@ final class StatusExchange: @unchecked Sendable {
         func call(_ address: String, key: UInt64, isAuthentic: Bool) {
             guard !memberURLs.contains(address), var url = try? PeerURL(address) else { return }
             url.certificateName = list.name(of: address)
-            once(for: address) { send(StatusMessage(status: own, key: key), by: .dialling(url), isAuthentic: isAuthentic, in: network) }
+            once(for: address) {
+                send(
+                    StatusMessage(status: own, key: key), by: .dialling(url), isAuthentic: isAuthentic,
+                    in: network)
+            }
         }
         if rounds % Self.roundsPerFormerMember == 0 {
             for former: Successions.FormerMember in host.successions(in: network)?.flatMap(\.members) ?? [] {
@@ -141,7 +150,8 @@ final class StatusExchange: @unchecked Sendable {
             return network.loop.makeSucceededFuture(true)
         }
         let isKnown: Bool =
-            message.key != DialbackKeys.noKey && network.keys.isConfirmed(message.key, of: message.status.server.id)
+            message.key != DialbackKeys.noKey
+            && network.keys.isConfirmed(message.key, of: message.status.server.id)
             || authenticator.hasCredentials(channel, in: network)
         let known: EventLoopFuture<Bool> = network.loop.makeSucceededFuture(isKnown)
         // Whether the port admits strangers takes a scan of the store.

@@ -322,7 +322,8 @@ final class PeerInboundHandler: ChannelInboundHandler, RemovableChannelHandler, 
 
     /// A refused server that sends no status may belong to another cluster.
     private func noteOlderPeer(_ greeting: PeerGreeting, _ context: ChannelHandlerContext) {
-        guard greeting.purpose == .messages, greeting.clusterID != 0, greeting.latest < PeerGreeting.statusVersion
+        guard greeting.purpose == .messages, greeting.clusterID != 0,
+            greeting.latest < PeerGreeting.statusVersion
         else { return }
         let status = ServerStatus(
             clusterID: greeting.clusterID, formation: greeting.formation, server: greeting.sender,

@@ -74,6 +74,8 @@ enum ConsulDataDirectory {
     private static func files(in directory: String) -> [String] {
         let names: [String] = (try? LocalFile.names(in: directory)) ?? []
         // The names are hashes. This leaves out subdirectories and unfinished files.
-        return names.filter { $0.count >= 32 && $0.allSatisfy(\.isHexDigit) }.sorted().map { "\(directory)/\($0)" }
+        return names.filter { $0.count >= 32 && $0.allSatisfy(\.isHexDigit) }.sorted().map {
+            "\(directory)/\($0)"
+        }
     }
 }

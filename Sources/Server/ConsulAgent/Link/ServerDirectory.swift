@@ -249,7 +249,8 @@ final class ServerDirectory: ServerLink, @unchecked Sendable {
     /// Its servers may still respond, and hold open reads whose results would be outdated.
     private func leaveFormerCluster() {
         for server: RemoteServer in servers.values {
-            guard let formation: ClusterFormation = server.report?.formation, formation.nonce != pin.nonce else {
+            guard let formation: ClusterFormation = server.report?.formation, formation.nonce != pin.nonce
+            else {
                 continue
             }
             server.health = .foreign

@@ -33,7 +33,8 @@ package final class BackupScheduler: Sendable {
     /// The server's cluster must have formed.
     package init(_ schedule: BackupSchedule, of server: Server, state: BackupState, log: Reporter) {
         (self.schedule, self.server, self.state, self.log) = (schedule, server, state, log)
-        let timeline = Timeline(clusterID: server.status.clusterID, nonce: server.clusterIdentity?.formation ?? 0)
+        let timeline = Timeline(
+            clusterID: server.status.clusterID, nonce: server.clusterIdentity?.formation ?? 0)
         series = BackupSeries(
             schedule.destination, member: server.options.name, timeline: timeline, keep: schedule.keep)
         trials =

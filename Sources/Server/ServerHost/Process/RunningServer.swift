@@ -38,11 +38,15 @@ struct RunningServer {
         parts.auditFile?.prepare(server)
         do {
             try parts.wait { [parts, listeners, process] in
-                try await listeners.admin.open(host, with: listeners.console, on: parts.loops, notice: process.warn)
+                try await listeners.admin.open(
+                    host, with: listeners.console, on: parts.loops, notice: process.warn)
             }
-            if parts.control.awaitsUsage { log(.info, "measuring the store for its quotas before accepting clients") }
+            if parts.control.awaitsUsage {
+                log(.info, "measuring the store for its quotas before accepting clients")
+            }
             try openDoors(at: .waitingForLeader)
-            parts.follower.start(on: server, consul: host.consul, quorum: host.zookeeper.sourceQuorum, log: log)
+            parts.follower.start(
+                on: server, consul: host.consul, quorum: host.zookeeper.sourceQuorum, log: log)
             try openDoors(at: .serving)
             process.logListeners(host.listeners())
             announce(listeners.doors.welcomes + [listeners.console.welcome].compactMap(\.self))
@@ -64,7 +68,8 @@ struct RunningServer {
     private func openDoors(at stage: Readiness) throws {
         try wait(for: stage)
         try parts.wait { [parts, listeners, server] in
-            try await listeners.doors.open(waitingForCluster: stage == .serving, server, on: parts.loops.any())
+            try await listeners.doors.open(
+                waitingForCluster: stage == .serving, server, on: parts.loops.any())
         }
     }
 
@@ -75,7 +80,9 @@ struct RunningServer {
             let readiness: Readiness = server.readiness(hasCaughtUp: catchUp?.poll() ?? false)
             // A server that has failed during its start still has a status, but must not say that it serves.
             let pause: Int = readiness >= stage ? 0 : readiness == .aside || stage == .ready ? 20 : 5
-            if let interruption: Interruption = parts.interruption(withinMilliseconds: pause) { throw interruption }
+            if let interruption: Interruption = parts.interruption(withinMilliseconds: pause) {
+                throw interruption
+            }
             if readiness >= stage { return }
         }
     }
@@ -140,7 +147,9 @@ struct RunningServer {
 
     private func logSequel(of interruption: Interruption) -> ExitReason.Sequel {
         guard case .exit(let reason) = interruption else {
-            if case .signal(let signal) = interruption { log(.info, "stopping on signal \(signal, as: "signal")") }
+            if case .signal(let signal) = interruption {
+                log(.info, "stopping on signal \(signal, as: "signal")")
+            }
             return .exit(code: 0)
         }
         let sequel: ExitReason.Sequel = reason.sequel(
@@ -152,7 +161,9 @@ struct RunningServer {
         case .recovery: log(.warning, "restarting to complete the recovery")
         case .steppingAside: log(.warning, "restarting to keep the clients out")
         case .removed where sequel == .rejoin:
-            log(.warning, "this observer was removed from the ensemble; restarting to wait until it is added again")
+            log(
+                .warning,
+                "this observer was removed from the ensemble; restarting to wait until it is added again")
         case .removed, .duplicate, .replaced, .failure:
             log(.fatal, LogLine(reason.message(directory: settings.server.dataDirectory)))
             if sequel == .restart {

@@ -45,7 +45,9 @@ extension ServerProcess {
         context.wayIn = personality.wayIn
         if settings.joinsWhatRuns { context.source = .memberFile }
         // If `retry_join` has more entries than `bootstrap_expect` asks for, not all of them need be servers.
-        let expected: Int? = settings.membership?.bootstrapSize.flatMap { $0 < options.initialCluster.count ? $0 : nil }
+        let expected: Int? = settings.membership?.bootstrapSize.flatMap {
+            $0 < options.initialCluster.count ? $0 : nil
+        }
         if let membership = settings.membership {
             context.source = .retryJoin(expected: expected)
             context.addresses = { (membership.addedURLs, membership.clientAgentURLs) }

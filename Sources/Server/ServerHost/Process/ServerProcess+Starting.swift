@@ -33,10 +33,13 @@ extension ServerProcess {
                 + "\(settings.server.dataDirectory, as: "data-dir")")
         settings.notices.forEach(warn)
         // The limit on file descriptors is checked before the event loops take theirs.
-        let peerLimit: PeerConnectionLimit? = try settings.resourceLimits.install(log: warn).peerConnectionLimit
+        let peerLimit: PeerConnectionLimit? = try settings.resourceLimits.install(log: warn)
+            .peerConnectionLimit
         return ProcessParts(
-            signals: signals, control: settings.server.control, auditFile: auditFile, peerConnectionLimit: peerLimit,
-            authorizer: makeAuthorizer(auditFile: auditFile), backups: settings.backups?.makeState() ?? BackupState(),
+            signals: signals, control: settings.server.control, auditFile: auditFile,
+            peerConnectionLimit: peerLimit,
+            authorizer: makeAuthorizer(auditFile: auditFile),
+            backups: settings.backups?.makeState() ?? BackupState(),
             archive: settings.backups?.archiveInterval ?? .zero > .zero ? ArchiveQueue() : nil)
     }
 
@@ -78,7 +81,8 @@ extension ServerProcess {
             let admin = try await AdminListeners(
                 settings.admin, authorizer: parts.authorizer, on: parts.loops, notice: warn)
             let doors: FrontDoors = try await FrontDoors.listen(
-                frontends(securedBy: parts.authorizer, console: console.console), on: parts.loops, notice: warn)
+                frontends(securedBy: parts.authorizer, console: console.console), on: parts.loops,
+                notice: warn)
             return ProcessListeners(doors: doors, admin: admin, console: console)
         }
     }

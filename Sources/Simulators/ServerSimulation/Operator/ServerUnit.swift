@@ -87,7 +87,9 @@ import Glibc
             guest = nil
             let givesWay: Bool = exit == .code(1) && started.output.contains("the other cluster lacks")
             if givesWay, !mayBeReplaced {
-                World.fail("\(name) has stopped for a cluster that has not replaced its own:\n  \(started.lastLines)")
+                World.fail(
+                    "\(name) has stopped for a cluster that has not replaced its own:\n  \(started.lastLines)"
+                )
             }
             hasGivenWay = hasGivenWay || givesWay
             guard isEnabled, exit != .killed else { return }

@@ -120,7 +120,8 @@ struct ConsulListener: FrontDoor {
         )
         configured.formation = { [member = service as? Server] in
             member?.clusterIdentity.map {
-                ClusterFormation(nonce: $0.formation, isDeliberate: $0.isDeliberate, predecessors: $0.predecessors)
+                ClusterFormation(
+                    nonce: $0.formation, isDeliberate: $0.isDeliberate, predecessors: $0.predecessors)
             }
         }
         let hasListener: Bool = clients != nil || secureClients != nil || names != nil
