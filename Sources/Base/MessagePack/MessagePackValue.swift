@@ -47,8 +47,4 @@ package enum MessagePackValue: Equatable, Sendable {
     package var int: Int? {
         if case .negative(let number) = self { Int(number) } else { unsigned.flatMap { Int(exactly: $0) } }
     }
-
-    package var double: Double? {
-        if case .double(let number) = self { number } else { int.map { Double($0) } }
-    }
 }

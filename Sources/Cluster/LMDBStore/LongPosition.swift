@@ -13,7 +13,6 @@ final class LongPosition {
 
     deinit { memory.deallocate() }
 
-    var isStanding: Bool { !namespaces.isEmpty }
     var key: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: memory[..<count]) }
 
     func leave() { namespaces.removeAll(keepingCapacity: true) }

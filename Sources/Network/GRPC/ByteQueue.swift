@@ -16,10 +16,6 @@ struct ByteQueue: ~Copyable {
         UnsafeRawBufferPointer(start: base.map { UnsafeRawPointer($0 + head) }, count: tail - head)
     }
 
-    mutating func append(_ source: UnsafeRawBufferPointer) {
-        append(source.baseAddress, source.count)
-    }
-
     mutating func append(_ source: UnsafeRawPointer?, _ count: Int) {
         guard count > 0, let source else { return }
         reserve(count).copyMemory(from: source, byteCount: count)

@@ -166,11 +166,4 @@ package struct AgentConfiguration: Sendable {
             }
         }
     }
-
-    /// Names that the first level has.
-    package var names: [String] {
-        documents.flatMap { document -> [String] in
-            if case .members(let members) = document { members.map(\.name) } else { [] }
-        }
-    }
 }

@@ -233,16 +233,16 @@ import Testing
     @Test("what decides how a transaction is carried out is found at every depth")
     func traits() throws {
         #expect(
-            try transaction(txn([])).1 == TransactionTraits(readsOnly: true, serializable: true, puts: false))
+            try transaction(txn([])).1 == TransactionTraits(readsOnly: true, serializable: true))
         #expect(
             try transaction(txn([get("a", serializable: true)], [get("b")])).1
-                == TransactionTraits(readsOnly: true, serializable: false, puts: false))
+                == TransactionTraits(readsOnly: true, serializable: false))
         #expect(
             try transaction(txn([nested([put("a")])])).1
-                == TransactionTraits(readsOnly: false, serializable: true, puts: true))
+                == TransactionTraits(readsOnly: false, serializable: true))
         #expect(
             try transaction(txn([], [delete("a")])).1
-                == TransactionTraits(readsOnly: false, serializable: true, puts: false))
+                == TransactionTraits(readsOnly: false, serializable: true))
     }
 
     @Test("a key may be written once in every way through a transaction")

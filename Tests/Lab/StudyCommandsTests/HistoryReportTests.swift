@@ -20,7 +20,7 @@ import Testing
 
     @Test("a history without an explanation is shown cut down, a lane for each process")
     func text() throws {
-        let lines = try verdict(Self.stale).lines(name: "h", model: .register)
+        let lines = try verdict(Self.stale).lines(name: "h", model: HistoryModel(.register))
         #expect(
             lines == [
                 "h: NOT linearizable as register (3 operations, 6 events)", "",
@@ -43,7 +43,8 @@ import Testing
             0 ok read x 2
             """
         #expect(
-            try verdict(text, .compareAndSetRegister).headline(name: "h", model: .compareAndSetRegister)
+            try verdict(text, .compareAndSetRegister).headline(
+                name: "h", model: HistoryModel(.compareAndSetRegister))
                 == "h: NOT linearizable as cas-register, key x (3 operations, 6 events, 2 keys)")
     }
 
@@ -53,7 +54,7 @@ import Testing
             {"process": 0, "type": "invoke", "f": "put", "key": "a\\"\\u0007", "value": "\\\\ é"}
             {"process": 0, "type": "ok", "f": "put", "key": "a", "value": null}
             """
-        let json = try verdict(text, .keyValue).json(name: "\"quoted\"", model: .keyValue)
+        let json = try verdict(text, .keyValue).json(name: "\"quoted\"", model: HistoryModel(.keyValue))
         let object = try #require(
             try JSONSerialization.jsonObject(with: Data(json.utf8)) as? [String: Any])
         #expect(
@@ -80,19 +81,21 @@ import Testing
         for value in 0..<100 { text += "0 invoke append k v\(value);\n0 ok append k v\(value);\n" }
         text = text.replacing(";", with: "")
         text += "1 invoke get k\n1 ok get k " + (0..<99).map { "v\($0)" }.joined() + "\n"
-        let lines = try verdict(text, .keyValue).lines(name: "h", model: .keyValue)
+        let lines = try verdict(text, .keyValue).lines(name: "h", model: HistoryModel(.keyValue))
         #expect(lines.allSatisfy { $0.count < 2000 } && lines.contains { $0.contains("more …") })
         #expect(lines.contains("  (the last 40; --json has the 61 before them)"))
     }
 
     @Test("the picture marks the answer that cannot be, and holds no tags of the history's own")
     func picture() throws {
-        let svg = try verdict(Self.stale.replacing(" 1", with: " <b>")).svg(name: "a&b", model: .register)
+        let svg = try verdict(Self.stale.replacing(" 1", with: " <b>")).svg(
+            name: "a&b", model: HistoryModel(.register))
         #expect(
             svg.contains("class=\"culprit\"") && svg.contains("read -&gt; &lt;b&gt;")
                 && svg.contains("a&amp;b"))
         #expect(!svg.contains("<b>"))
-        let good = try verdict("0 invoke write 1\n0 ok write 1\n").svg(name: "x", model: .register)
+        let good = try verdict("0 invoke write 1\n0 ok write 1\n").svg(
+            name: "x", model: HistoryModel(.register))
         #expect(good.contains("1. write 1") && !good.contains("class=\"culprit\""))
     }
 

@@ -79,12 +79,6 @@ public final class GRPCTestClient: Sendable {
         }.get()
     }
 
-    /// Sends a ping and returns once `count` answers in all have come.
-    public func ping(answers count: Int = 1) async throws {
-        let handler = handler
-        try await channel.eventLoop.flatSubmit { handler.value.ping(answers: count) }.get()
-    }
-
     /// The GOAWAYs that the server sent.
     public var goAways: [HTTP2TestSession.GoAway] {
         get async throws {
@@ -161,7 +155,6 @@ private final class GRPCTestHandler: ChannelInboundHandler {
     let session: HTTP2TestSession
     private var context: ChannelHandlerContext?
     private var waiting: [Int32: Waiting] = [:]
-    private var pings: [(count: Int, promise: EventLoopPromise<Void>)] = []
     private var isClosed = false
 
     private let eventLoop: any EventLoop
@@ -188,8 +181,6 @@ private final class GRPCTestHandler: ChannelInboundHandler {
     func channelInactive(context: ChannelHandlerContext) {
         isClosed = true
         for id in waiting.keys { update(id) }
-        for ping in pings { ping.promise.fail(GRPCTestError.connectionClosed) }
-        pings = []
         context.fireChannelInactive()
     }
 
@@ -209,14 +200,6 @@ private final class GRPCTestHandler: ChannelInboundHandler {
         return GRPCTestCall(id: id, handler: bound, eventLoop: eventLoop)
     }
 
-    func ping(answers: Int) -> EventLoopFuture<Void> {
-        let promise = eventLoop.makePromise(of: Void.self)
-        pings.append((answers, promise))
-        session.ping()
-        flush()
-        return promise.futureResult
-    }
-
     func next(_ id: Int32) -> EventLoopFuture<[UInt8]?> {
         let promise = eventLoop.makePromise(of: [UInt8]?.self)
         waiting[id]?.next.append(promise)
@@ -232,10 +215,6 @@ private final class GRPCTestHandler: ChannelInboundHandler {
     }
 
     private func update(_ id: Int32) {
-        while let ping = pings.first, session.pingAnswers >= ping.count {
-            pings.removeFirst()
-            ping.promise.succeed()
-        }
         guard let exchange = session.exchanges[id], var state = waiting[id] else { return }
         let ended = exchange.isClosed || isClosed
         guard !state.next.isEmpty || ended else { return }

@@ -41,8 +41,6 @@ final class CatalogSync: Sendable {
     }
 
     var canWrite: Bool { state.withLock { $0.canWrite } }
-    /// Why the last pass could not finish.
-    var interruption: String? { state.withLock { $0.interruption } }
 
     /// Starts a pass if one is due. The calls of this method also retry what has failed.
     ///

@@ -92,11 +92,6 @@ struct EtcdFault: Error, Hashable {
     static let invalidDowngradeVersion = etcd(.invalidArgument, "invalid downgrade target version")
     static let unknownMethod = etcd(.unknown, "unknown method")
 
-    /// A call that exists and that this server does not carry out.
-    static func unimplemented(_ what: String) -> EtcdFault {
-        etcd(.unimplemented, what + " is not supported")
-    }
-
     static func malformed(_ error: MalformedMessage) -> EtcdFault {
         EtcdFault(.internalError, "grpc: error unmarshalling request: " + error.reason)
     }

@@ -6,8 +6,6 @@ struct TransactionTraits: Hashable {
     var readsOnly = true
     /// Every range allows an answer from what this member has.
     var serializable = true
-    /// Some put stands in some branch.
-    var puts = false
 }
 
 /// Reads the requests of the service KV from the wire. Checks come in etcd's order, as clients are told about

@@ -79,7 +79,6 @@ extension KeyValueRequestDecoder {
                 let put = try parsePut(&content)
                 try check(put)
                 traits.readsOnly = false
-                traits.puts = true
                 return .put(put)
             case 3:
                 let delete = try parseDelete(&content)

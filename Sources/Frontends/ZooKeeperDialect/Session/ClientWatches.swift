@@ -61,7 +61,6 @@ struct ClientWatches {
 
     var isEmpty: Bool { watches.isEmpty }
     var paths: some Sequence<[UInt8]> { watches.keys }
-    var count: Int { watches.count }
     /// As operators count them: one of a node and one of its children are two.
     private(set) var total = 0
 

@@ -11,10 +11,6 @@ struct WatchBoard {
     /// How many watch everything below a path: without any, nobody looks further up than the parent.
     private(set) var recursive = 0
 
-    var isEmpty: Bool { watchers.isEmpty }
-    var pathCount: Int { watchers.count }
-    var paths: some Sequence<([UInt8], [ClientConnection])> { watchers.lazy.map { ($0.key, $0.value) } }
-
     mutating func add(_ connection: ClientConnection, _ path: [UInt8]) {
         watchers[path, default: []].append(connection)
     }

@@ -78,10 +78,6 @@ extension ByteBuffer {
     /// A frame with its length in front.
     init(framing value: some WireForm) { self.init(framing: nil) { value.append(to: &$0) } }
 
-    init(framing kind: HostFrame, _ value: some WireForm) {
-        self.init(framing: kind) { value.append(to: &$0) }
-    }
-
     init(framing kind: HostFrame, _ values: [some WireForm]) {
         self.init(framing: kind) { $0.append(values) }
     }

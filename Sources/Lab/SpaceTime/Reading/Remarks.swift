@@ -13,8 +13,6 @@ struct Remarks {
         all.append((kind, "\(origin): \(sentence)"))
     }
 
-    mutating func add(_ others: Remarks) { all += others.all }
-
     var sentences: [String] {
         Kind.allCases.flatMap { kind in
             let sentences = all.filter { $0.kind == kind }.map(\.sentence)

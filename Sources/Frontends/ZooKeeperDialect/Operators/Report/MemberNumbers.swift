@@ -6,8 +6,6 @@ import Coordination
 struct MemberNumbers {
     let all: [(number: Int, member: ServiceMember)]
 
-    var count: Int { all.count }
-
     /// Passed over is who has just been taken in, and of whom nobody knows more than that.
     ///
     /// `known`: the numbers that members have got before, which those keep whose names say nothing.
