@@ -6,10 +6,14 @@ import Testing
     private typealias Bounds = LifecycleModel.Bounds
 
     private static let isLong: Bool = getenv("SYNOD_LONG_TESTS") != nil
-    private static let twoFaults = Bounds(
-        faults: 2, waits: 1, clocks: [.behind], origins: [.bootstrap], allowsLateFaults: false)
     private static let bounds: [Bounds] =
-        [Bounds(faults: 1, waits: 1)] + (isLong ? [twoFaults] : [])
+        [Bounds(faults: 1, waits: 1), narrow(faults: 2, waits: isLong ? 1 : 0)]
+        + (isLong ? [narrow(faults: 1, waits: 2)] : [])
+
+    private static func narrow(faults: Int, waits: Int, clocks: [LifecycleWorld.Clock] = [.behind]) -> Bounds
+    {
+        Bounds(faults: faults, waits: waits, clocks: clocks, origins: [.bootstrap], allowsLateFaults: false)
+    }
 
     private func trace(_ result: CheckResult<LifecycleModel>, of model: LifecycleModel) -> Comment {
         guard let found = result.counterexample else { return "no counterexample" }
@@ -34,8 +38,11 @@ import Testing
 
     @Test("a variant without a rule is refuted", arguments: LifecycleFlaw.allCases)
     func refutes(flaw: LifecycleFlaw) {
-        let result: CheckResult<LifecycleModel> = Checker(LifecycleModel(bounds: Self.twoFaults, flaw: flaw))
-            .run()
+        // Each bound lies within one that holds without the flaw.
+        let bounds: Bounds =
+            flaw == .questionsFailAtOnce
+            ? Self.narrow(faults: 2, waits: 0) : Self.narrow(faults: 1, waits: 1, clocks: [.behind, .unset])
+        let result: CheckResult<LifecycleModel> = Checker(LifecycleModel(bounds: bounds, flaw: flaw)).run()
         #expect(result.counterexample?.property == flaw.brokenRule.rawValue)
     }
 }
