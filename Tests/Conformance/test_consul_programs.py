@@ -9,7 +9,6 @@ clusters are left in peace.
 
 import concurrent.futures
 import contextlib
-import http.server
 import json
 import os
 import subprocess
@@ -23,6 +22,7 @@ from harness import peers, places, programs
 from harness.consul import Agents, Client, Consul
 from harness.queries import addresses, ask, soon
 from harness.servers import free_port
+from harness.web import Website
 from patroni_pair import PatroniPair
 
 pytestmark = pytest.mark.long
@@ -50,22 +50,6 @@ class Site(programs.Launcher):
         super().__init__(folder, paths)
         self.client, self.names_port, self.peace = served
         self.address = f"127.0.0.1:{self.client.port}"
-
-    def website(self, text: str) -> int:
-        """The port of a site that answers everything with a text."""
-
-        class Page(http.server.BaseHTTPRequestHandler):
-            def do_GET(self) -> None:  # noqa: N802
-                self.send_response(200)
-                self.end_headers()
-                self.wfile.write(text.encode())
-
-            def log_message(self, *_: object) -> None:
-                pass
-
-        server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Page)
-        threading.Thread(target=server.serve_forever, daemon=True).start()
-        return server.server_port
 
     def register(self, name: str, port: int, **more: Any) -> None:
         self.client.put("agent/service/register", {"Name": name, "Address": "127.0.0.1", "Port": port, **more})
@@ -111,7 +95,7 @@ def vault(site: Site) -> float:
 
 
 def traefik(site: Site) -> float:
-    port, behind = free_port(), site.website("from the site")
+    port, behind = free_port(), Website("from the site").server_port
     site.start(
         "traefik", "--global.checknewversion=false", "--global.sendanonymoususage=false", f"--entrypoints.web.address=127.0.0.1:{port}",
         "--providers.consulcatalog=true", f"--providers.consulcatalog.endpoint.address={site.address}",
@@ -141,7 +125,7 @@ def prometheus(site: Site) -> float:
             "consul_sd_configs": [{"server": site.address, "services": ["measured"], "refresh_interval": "1s"}],
             "relabel_configs": [{"source_labels": ["__meta_consul_service_metadata_team"], "target_label": "team"}]}]}))
     site.start("prometheus", f"--config.file={settings}", f"--storage.tsdb.path={site.folder}/series", f"--web.listen-address=127.0.0.1:{port}")
-    site.register("measured", site.website("some_metric 42\n"), Meta={"team": "x"})
+    site.register("measured", Website("some_metric 42\n").server_port, Meta={"team": "x"})
 
     def targets() -> list[tuple[str, str]]:
         found = json.loads(ask(f"http://127.0.0.1:{port}/api/v1/targets")[1])["data"]["activeTargets"]
@@ -193,8 +177,7 @@ def trouble(cluster: Agents, over: threading.Event, peace: threading.Lock) -> No
             assert leader, "nobody leads"
             leader.kill()
             over.wait(3)
-            leader.start()
-            cluster.wait_ready()
+            cluster.start(leader)
 
 
 @contextlib.contextmanager

@@ -7,11 +7,11 @@ SYNOD_SHARED_DATA, or of `shared/data` beside the tree. Where an answer may be a
 import glob
 import os
 import re
-import subprocess
 import sys
 
 import pytest
 from harness import places, programs
+from harness.commands import run_program
 from harness.servers import Cluster, free_port
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -45,39 +45,29 @@ def without_own_delays(transcript: str) -> str:
     return re.sub(r"^(\w+: answer to .*\n.*), held 1 s$", r"\1", transcript, flags=re.MULTILINE)
 
 
-class Judged:
+class Judged(Cluster):
     """A new server, which is asked one section after the other: later ones build on what earlier ones have left."""
 
     def __init__(self, *flags: str) -> None:
         self.port, self.names = free_port(), free_port()
-        self.cluster = Cluster("synod", names=["judge"], flags=[
+        super().__init__("synod", names=["judge"], flags=[
             f"--listen-consul=127.0.0.1:{self.port}", f"--listen-consul-dns=127.0.0.1:{self.names}", "--listen-zookeeper=",
             # The recorded server had Consul's default, which Synod has only with Consul's files or a declared size.
             "--auto-remove-dead-members", *flags])
 
-    def __enter__(self) -> "Judged":
-        self.cluster.__enter__()
-        return self
-
-    def __exit__(self, *error: object) -> None:
-        self.cluster.__exit__(*error)
-
     def ask(self, questions: str, section: str, path: str = "", differences: str = "differences.txt") -> None:
         """Prints how many answers were right."""
         folder = recorded()
-        transcript = os.path.join(self.cluster.directory, "answers.txt")
+        transcript = os.path.join(self.directory, "answers.txt")
         with open(transcript, "w", encoding="utf-8") as file:
-            done = subprocess.run(
-                [sys.executable, os.path.join(folder, "record.py"), "--http", f"127.0.0.1:{self.port}",
-                 "--dns", f"127.0.0.1:{self.names}", "--only", section, os.path.join(folder, f"{questions}.txt")],
-                capture_output=True, text=True, timeout=120, cwd=self.cluster.directory,
-                env=dict(os.environ, PATH=path + os.pathsep + os.environ["PATH"]))
+            done = run_program(sys.executable, os.path.join(folder, "record.py"), "--http", f"127.0.0.1:{self.port}",
+                               "--dns", f"127.0.0.1:{self.names}", "--only", section,
+                               os.path.join(folder, f"{questions}.txt"), timeout=120, cwd=self.directory,
+                               env=dict(os.environ, PATH=path + os.pathsep + os.environ["PATH"]))
             file.write(without_own_delays(done.stdout))
         assert done.returncode == 0, done.stderr
-        compared = subprocess.run(
-            [sys.executable, os.path.join(folder, "compare.py"), transcript,
-             *sorted(glob.glob(os.path.join(folder, f"{questions}.consul-*.txt")))],
-            capture_output=True, text=True, timeout=60)
+        compared = run_program(sys.executable, os.path.join(folder, "compare.py"), transcript,
+                               *sorted(glob.glob(os.path.join(folder, f"{questions}.consul-*.txt"))))
         count = re.search(r"(\d+) of (\d+) differ", compared.stdout)
         assert count, f"nothing was compared: {compared.stdout}{compared.stderr}"
         reasons = permitted(differences)
@@ -128,7 +118,7 @@ def test_our_own_consul_command_prints_what_was_recorded() -> None:
     """What our own prints instead."""
     recorded()
     with Judged() as judged:
-        folder = os.path.join(judged.cluster.directory, "bin")
+        folder = os.path.join(judged.directory, "bin")
         os.mkdir(folder)
         os.symlink(places.synod(), os.path.join(folder, "consul"))
         judged.ask("cli", "cli", path=folder, differences="own_command.txt")

@@ -8,13 +8,13 @@ import http.client
 import json
 import os
 import re
-import socket
 import struct
 import time
 from typing import Any
 
 import pytest
 from harness import consul
+from harness.limited import dns_over_udp
 from harness.servers import free_port
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -125,12 +125,7 @@ class Judged:
 
     def look_up(self, name: str) -> str:
         """The code and the number of answers."""
-        labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-        question = struct.pack(">HHHHHH", 7, 0x100, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">HH", 1, 1)
-        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as link:
-            link.settimeout(10)
-            link.sendto(question, ("127.0.0.1", self.names))
-            answer = link.recv(4096)
+        answer = dns_over_udp(self.names, name, 10)
         return f"code {answer[3] & 15}, {struct.unpack('>H', answer[6:8])[0]}"
 
 

@@ -5,11 +5,11 @@ SYNOD_TEST_ETCD names the binary of an etcd 3.7 to compare with instead.
 
 import os
 import re
-import subprocess
 
 import pytest
 from harness import peers
 from harness.client_suites import venv
+from harness.commands import run_program
 from harness.options import SERVER
 from harness.servers import Cluster
 
@@ -22,10 +22,8 @@ def compare(script, what, least):
         pytest.skip("PyPI cannot be reached")
     # The CORS headers are compared too, and only etcd allows all origins by default.
     with Cluster("etcd-3.5") as reference, Cluster(SERVER, flags=["--cors=*"]) as subject:
-        done = subprocess.run(
-            [os.path.join(VENV, "bin", "python3"), os.path.join(HERE, script),
-             reference.members[0].endpoint, subject.members[0].endpoint],
-            stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=600)
+        done = run_program(os.path.join(VENV, "bin", "python3"), os.path.join(HERE, script), reference.members[0].endpoint,
+                           subject.members[0].endpoint, timeout=600)
     print(done.stdout, end="")
     assert done.returncode == 0, f"exit code {done.returncode}: {done.stderr[-2000:]}"
     count = int(re.search(rf"(\d+) {what}", done.stdout).group(1))

@@ -14,6 +14,7 @@ import subprocess
 import pytest
 from harness import places
 from harness.client_suites import allowed
+from harness.commands import run_program
 
 pytestmark = pytest.mark.long
 
@@ -44,18 +45,14 @@ def prepare():
     if not os.path.exists(PROGRAM):
         environment = {**os.environ, "GOPATH": "/usr/share/gocode", "GO111MODULE": "off", "GOFLAGS": "",
                        "GOCACHE": os.path.join(BUILD, "cache")}
-        done = subprocess.run(
-            ["go", "test", "-c", "-o", PROGRAM, "go.etcd.io/etcd/tests/e2e"], env=environment, cwd=BUILD,
-            capture_output=True, text=True, timeout=900)
-        assert done.returncode == 0, done.stderr[-2000:]
+        run_program("go", "test", "-c", "-o", PROGRAM, "go.etcd.io/etcd/tests/e2e", env=environment, cwd=BUILD, timeout=900,
+                    code=0)
 
 
 def run(case, reasons):
     arguments = [PROGRAM, f"-test.run=^{case}$", "-test.v", "-test.timeout=120s", f"-bin-dir={TOOLS}"]
-    done = subprocess.run(
-        ["unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc",
-         "sh", "-c", 'ip link set lo up && "$@"', "sh", *arguments],
-        cwd=WORKING, stdin=subprocess.DEVNULL, capture_output=True, timeout=180)
+    done = run_program("unshare", "--net", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c",
+                       'ip link set lo up && "$@"', "sh", *arguments, cwd=WORKING, timeout=180, text=False)
     output = done.stdout.decode(errors="replace")
     passes = f"--- PASS: {case}" in output or f"--- SKIP: {case}" in output
     if case in reasons:

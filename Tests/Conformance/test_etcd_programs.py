@@ -7,19 +7,18 @@ Vault is killed as well.
 """
 
 import contextlib
-import http.server
 import json
 import os
-import subprocess
 import tempfile
-import threading
 import time
 
 import pytest
 from harness import peers, places, programs
 from harness.certificates import Authority
+from harness.commands import run_program
 from harness.queries import addresses, ask
 from harness.servers import Cluster, free_port, until
+from harness.web import Website
 
 pytestmark = pytest.mark.long
 
@@ -60,10 +59,7 @@ class Site(programs.Launcher):
         command = [places.etcdctls()["3.5"], f"--endpoints={','.join(self.urls)}", f"--cacert={self.authority.path}"]
         if self.has_users:
             command.append(f"--user={user}:{PASSWORD}")
-        done = subprocess.run([*command, *arguments], capture_output=True, text=True, timeout=30,
-                              env={**os.environ, "ETCDCTL_API": "3"})
-        assert done.returncode == 0, f"etcdctl {' '.join(arguments)}: {done.stderr}"
-        return done.stdout
+        return run_program(*command, *arguments, timeout=30, env={**os.environ, "ETCDCTL_API": "3"}, code=0).stdout
 
 
 class Vault:
@@ -177,8 +173,7 @@ class Routes:
 
     def __init__(self, site):
         self.site, self.port, self.round = site, free_port(), 0
-        self.behind = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Echo)
-        threading.Thread(target=self.behind.serve_forever, daemon=True).start()
+        self.behind = Website(headers={"Content-Length": "0"})
         self.put("services/own/loadBalancer/servers/0/url", f"http://127.0.0.1:{self.behind.server_port}")
         self.put("routers/own/service", "own")
         self.put("routers/own/rule", "Path(`/round0`)")
@@ -200,15 +195,6 @@ class Routes:
             self.put("routers/own/rule", f"Path(`/round{self.round}`)")
             until(30, lambda: self.status(f"round{self.round}") == 200, f"round{self.round} is not served")
             assert self.status(old) == 404, f"{old} is still served"
-
-
-class Echo(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.send_response(200)
-        self.send_header("Content-Length", "0")
-        self.end_headers()
-
-    def log_message(self, *_): pass
 
 
 class Files:
@@ -275,9 +261,7 @@ def site(request):
         pytest.skip("there is no etcdctl from PyPI")
     paths = programs.ensure(PACKAGES)
     with tempfile.TemporaryDirectory(prefix="synod-programs-", ignore_cleanup_errors=True) as folder:
-        authority = Authority(folder, asks_clients=False)
-        for name in ("server", "member"):
-            authority.sign(name)
+        authority = Authority(folder, asks_clients=False, signs=["server", "member"])
         with (Cluster(request.param, 3, encryption=authority, peer_encryption=authority) as cluster,
               contextlib.closing(Site(cluster, authority, folder, paths)) as site):
             yield site

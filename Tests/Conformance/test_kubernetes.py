@@ -29,9 +29,7 @@ def plane(request):
         peers.ensure()
     binaries = os.path.dirname(programs.ensure(PACKAGES)["kubernetes-server"])
     with tempfile.TemporaryDirectory(prefix="synod-kubernetes-", ignore_cleanup_errors=True) as folder:
-        authority = Authority(folder)
-        for name in ("server", "member", "client"):
-            authority.sign(name)
+        authority = Authority(folder, signs=["server", "member", "client"])
         with (Cluster(request.param, 3, encryption=authority, peer_encryption=authority) as cluster,
               contextlib.closing(ControlPlane(cluster, authority, folder, binaries)) as plane):
             yield plane

@@ -9,13 +9,13 @@ The few cases that take most of the time run only with SYNOD_LONG_TESTS=1.
 import concurrent.futures
 import os
 import re
-import subprocess
 import tempfile
 
 import pytest
 from harness import peers
 from harness import zookeeper as servers
 from harness.client_suites import ENVIRONMENT, ZOOKEEPER_PACKAGES, allowed, python, read, venv
+from harness.commands import run_program
 from harness.options import IS_LONG, SERVER
 from harness.report import Skip
 
@@ -59,9 +59,7 @@ def outcomes(suite, kind, place, only=()):
             command += ["-k", " or ".join(sorted({case.split(".")[-1].split("[")[0] for case in only}))]
         elif not IS_LONG:
             command += ["-k", " and ".join(f"not {name}" for name in slow.split())]
-        done = subprocess.run(
-            command, cwd=folder, env=environment, stdin=subprocess.DEVNULL, capture_output=True, text=True,
-            timeout=LONGEST_SECONDS + 120)
+        done = run_program(*command, cwd=folder, env=environment, timeout=LONGEST_SECONDS + 120)
         logs = os.path.join(ENVIRONMENT, "logs")
         os.makedirs(logs, exist_ok=True)
         with open(os.path.join(logs, f"{suite}-{kind}.log"), "w") as file:

@@ -1,7 +1,6 @@
 """An etcd Lock or Campaign that fails leaves the queue, and its late withdrawal releases no lock."""
 
 import contextlib
-import http.client
 import json
 import signal
 
@@ -9,6 +8,7 @@ import pytest
 from harness.gateway import GatewayError, encode
 from harness.peer_filter import PeerFilter
 from harness.servers import Cluster, until
+from harness.web import send
 
 LOCK, CAMPAIGN = "/v3/lock/lock", "/v3/election/campaign"
 
@@ -29,11 +29,6 @@ def cluster(running):
         member.signal(signal.SIGCONT)
 
 
-def roles(cluster):
-    leader = cluster.leader(60)
-    return [leader, *(member for member in cluster.members if member is not leader)]
-
-
 def contender(member, name):
     return {"name": encode(name), "lease": member.gateway.call("/v3/lease/grant", {"TTL": 600})["ID"]}
 
@@ -48,13 +43,11 @@ def leases(member, name):
 
 def begin(member, path, request):
     """The call fails when the member loses its quorum."""
-    link = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=40)
-    link.request("POST", path, json.dumps(request), {"Grpc-Metadata-Hasleader": "true"})
-    return link
+    return send(member.client_port, "POST", path, json.dumps(request), {"Grpc-Metadata-Hasleader": "true"}, timeout=40)
 
 
 def test_waiters_that_fail_without_a_quorum_leave_unless_they_have_repeated_the_call(cluster):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     paths = {"behind": LOCK, "first": LOCK, "election": CAMPAIGN, "holds": LOCK, "waits": LOCK}
     holders, waiters = ({name: contender(leader, name) for name in paths} for _ in range(2))
     links = []
@@ -83,7 +76,7 @@ def test_waiters_that_fail_without_a_quorum_leave_unless_they_have_repeated_the_
 
 
 def test_a_call_that_begins_without_a_quorum_does_not_take_the_lock_later(cluster):
-    leader, *followers = roles(cluster)
+    leader, *followers = cluster.roles(60)
     request = contender(leader, "free")
     for member in followers:
         member.signal(signal.SIGSTOP)
@@ -96,7 +89,7 @@ def test_a_call_that_begins_without_a_quorum_does_not_take_the_lock_later(cluste
 
 
 def test_two_calls_with_one_lease_are_both_granted(cluster):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     holder, waiter = contender(leader, "shared"), contender(leader, "shared")
     held = leader.gateway.call(LOCK, holder)["key"]
     links = [begin(member, LOCK, waiter) for member in (leader, follower)]

@@ -10,7 +10,7 @@ import threading
 
 import pytest
 from harness import places
-from harness.admin import admin, findings, refusal, run
+from harness.admin import admin, findings, refusal, roles, run
 from harness.cells import Cell, PlainSession
 from harness.certificates import Authority
 from harness.consul import Client
@@ -23,18 +23,13 @@ from harness.terminal import Terminal
 EPHEMERAL_SEQUENTIAL = 3
 
 
-def roles(member):
-    return {each["name"]: each["role"] for each in admin(member, "status", code=None)["members"]}
-
-
 def wait_until_healthy(member):
     until(30, lambda: admin(member, "status", code=None)["health"] == "healthy", "the cluster is not healthy")
 
 
 def test_status_and_doctor_follow_a_frozen_member_and_a_lost_quorum():
     with Cluster("synod", 3) as cluster:
-        leader = cluster.leader()
-        first, second = (each for each in cluster.members if each is not leader)
+        leader, first, second = cluster.roles()
         wait_until_healthy(first)
         status = admin(first, "status")
         assert status["failureTolerance"] == 1
@@ -165,8 +160,7 @@ def test_usage_is_grouped_by_prefix_in_every_api():
 
 def test_locks_of_all_apis_are_listed_through_a_follower():
     with Secured(Mix(), size=3, flags=["--chubby-lease=60s"]) as cluster:
-        leader = cluster.leader()
-        follower = next(each for each in cluster.members if each is not leader)
+        leader, follower, *_ = cluster.roles()
         revisions = []
         for lease in 0xB, 0xA:
             leader.gateway.call("/v3/lease/grant", {"ID": lease, "TTL": 600})
@@ -237,9 +231,7 @@ def test_client_certificates_guard_the_network_listener(tmp_path):
     authority = Authority(str(tmp_path))
     authority.sign("server", days=3)
     authority.sign("client")
-    flags = [f"--admin-cert-file={authority.file('server.pem')}", f"--admin-key-file={authority.file('server.key')}",
-             f"--admin-ca-file={authority.path}"]
-    with Secured(Mix(consul="deny"), flags=flags) as server:
+    with Secured(Mix(consul="deny"), flags=authority.listener_flags("admin")) as server:
         endpoint = [f"--endpoint=127.0.0.1:{server.ports['admin']}", f"--cacert={authority.path}"]
         run("status", *endpoint, code=1)
         run("status", endpoint[0], code=1)

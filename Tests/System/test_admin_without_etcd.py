@@ -2,15 +2,13 @@
 
 import contextlib
 import re
-import shutil
-import subprocess
 import uuid
 
 import pytest
-from harness import places
-from harness.admin import admin, findings, run
+from harness.admin import admin, findings, roles, run
+from harness.commands import synod
 from harness.four_apis import client
-from harness.servers import Cluster, Member, free_port, until
+from harness.servers import Cluster, Member, free_port, until, wipe
 
 WITHOUT_ETCD = [
     "--listen-client-urls=",
@@ -36,10 +34,6 @@ class OneAPI(Cluster):
             return run("status", f"--data-dir={member.directory}", code=None).stdout.startswith("healthy")
 
         until(60, lambda: all(is_ready(member) for member in self.members), "the cluster is not healthy")
-
-
-def roles(member):
-    return {each["name"]: each["role"] for each in admin(member, "status", code=None)["members"]}
 
 
 @pytest.mark.parametrize("api", ["zookeeper", "consul"])
@@ -90,20 +84,9 @@ def test_every_task_works_without_the_etcd_port(api, tmp_path):
         cluster.members.remove(third)
 
         run("backup", str(tmp_path / "file"), f"--data-dir={fourth.directory}")
-        members = ",".join(f"{each.name}={each.peer_url}" for each in cluster.members)
         for member in cluster.members:
-            member.kill()
-            shutil.rmtree(member.directory)
-            restore = [
-                "restore",
-                tmp_path / "file",
-                f"--name={member.name}",
-                f"--data-dir={member.directory}",
-                f"--initial-cluster={members}",
-            ]
-            subprocess.run([places.synod(), *restore], check=True, capture_output=True)
+            wipe(member)
+            synod("restore", tmp_path / "file", *member.restore_flags, code=0)
             member.flags = member.flags[-1:]
-        for member in cluster.members:
-            member.start()
-        cluster.wait_ready()
+        cluster.start()
         assert client(api, fourth).read("app") == values

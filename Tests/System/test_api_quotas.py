@@ -1,24 +1,19 @@
 """Each API has a storage usage metric and an optional quota, and an unsecured API cannot fill the store."""
 
+import contextlib
 import re
-import socket
-import struct
 import subprocess
 
-from harness import places
 from harness.cells import Cell
+from harness.commands import synod
 from harness.consul import Client
-from harness.gateway import GatewayError, encode
+from harness.gateway import GatewayError
 from harness.servers import free_port, until
-from harness.zookeeper import HANDSHAKE
+from harness.session import ANYONE, Connection
 
 APIS = ("etcd", "zookeeper", "consul", "chubby")
 VALUE = "v" * 100_000
 QUOTA_EXCEEDED = -125
-
-
-def counted(data: bytes) -> bytes:
-    return struct.pack(">i", len(data)) + data
 
 
 class Server(Cell):
@@ -37,14 +32,11 @@ class Server(Cell):
         until(10, find, f"there is no metric {name} for {api}")
         return int(find().group(1))
 
-    def zookeeper(self, operation: int, body: bytes) -> int:
+    def zookeeper(self, operation: str, *values: object) -> int:
         """Sends one request in a new session and returns its error code."""
-        with socket.create_connection(("127.0.0.1", self.zookeeper_port), 20) as link, link.makefile("rb") as responses:
-            for request in (HANDSHAKE, struct.pack(">ii", 1, operation) + body):
-                link.sendall(counted(request))
-                response = responses.read(int.from_bytes(responses.read(4), "big"))
-            assert len(response) >= 16, "the ZooKeeper session was not opened"
-            return struct.unpack_from(">i", response, 12)[0]
+        with contextlib.closing(Connection(f"127.0.0.1:{self.zookeeper_port}", 20)) as connection:
+            connection.handshake()
+            return connection.ask(operation, *values).error
 
     def write(self, api: str, name: str) -> bool:
         """Whether the write succeeded. A refusal must have the API's own form."""
@@ -56,8 +48,7 @@ class Server(Cell):
                 return False
             return True
         if api == "zookeeper":
-            acl = struct.pack(">ii", 1, 31) + counted(b"world") + counted(b"anyone")
-            code = self.zookeeper(1, counted(f"/{name}".encode()) + counted(VALUE.encode()) + acl + bytes(4))
+            code = self.zookeeper("create", f"/{name}", VALUE.encode(), ANYONE, 0)
             assert code in (0, QUOTA_EXCEEDED), f"error code {code}"
             return code == 0
         if api == "consul":
@@ -74,7 +65,7 @@ class Server(Cell):
             revision = self.member.gateway.put("after", "")
             self.member.gateway.call("/v3/kv/compaction", {"revision": revision, "physical": True})
         elif api == "zookeeper":
-            assert self.zookeeper(2, counted(f"/{name}".encode()) + struct.pack(">i", -1)) == 0, "the delete failed"
+            assert self.zookeeper("delete", f"/{name}", -1) == 0, "the delete failed"
         elif api == "consul":
             assert self.consul.ask("DELETE", f"kv/{name}")[0] == 200, "the delete failed"
         else:
@@ -83,12 +74,6 @@ class Server(Cell):
     def fill(self, api: str, attempts: int) -> int:
         """The number of writes before the first refusal."""
         return next((number for number in range(attempts) if not self.write(api, f"{api}{number}")), attempts)
-
-    def restart(self, *flags: str) -> None:
-        assert self.member.stop() == 0, "exit code"
-        self.member.flags += flags
-        self.member.start()
-        self.wait_ready()
 
 
 def quota_flag(size: int) -> str:
@@ -109,7 +94,8 @@ def test_each_api_refuses_writes_at_its_quota_and_still_deletes() -> None:
         # Usage is measured again after a defragmentation and after a restart. Sessions change it slightly.
         server.member.gateway.call("/v3/maintenance/defragment", {}, timeout=60)
         assert not server.write("etcd", "more"), "the usage was lost in a defragmentation"
-        server.restart(quota_flag(50_000))
+        server.member.flags.append(quota_flag(50_000))
+        server.restart(server.member)
         for api in APIS:
             assert 300_000 < server.metric("usage_bytes", api) < 350_000, f"{api} after a restart"
         for api in APIS[1:]:
@@ -121,21 +107,14 @@ def test_unsecured_apis_leave_space_for_etcd_once_its_authentication_is_enabled(
     with Server("--quota-backend-bytes=6000000") as server:
         gateway = server.member.gateway
         assert not any(server.metric("quota_bytes", api) for api in APIS), "a server without security has quotas"
-        gateway.call("/v3/auth/user/add", {"name": "root", "password": "secret"})
-        gateway.call("/v3/auth/role/add", {"name": "root"})
-        gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
-        gateway.call("/v3/auth/enable", {})
-        token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        gateway.enable_authentication("secret")
+        gateway.log_in("root", "secret")
         assert 30 <= server.fill("consul", 70) < 70
         for api in ("zookeeper", "chubby"):
             assert server.fill(api, 70) < 70, f"{api} is not refused"
         # The secured API has a reserve.
         for number in range(3):
-            body = f'{{"key":"{encode(str(number))}","value":"{encode(VALUE)}"}}'
-            gateway.connection.request("POST", "/v3/kv/put", body, {"Authorization": token})
-            response = gateway.connection.getresponse()
-            assert response.status == 200, f"the put of root failed: {response.status}"
-            response.read()
+            gateway.put(str(number), VALUE)
 
 
 def test_the_deletes_of_an_unsecured_api_do_not_stop_the_writes_of_a_secured_one() -> None:
@@ -143,41 +122,29 @@ def test_the_deletes_of_an_unsecured_api_do_not_stop_the_writes_of_a_secured_one
     limit = 16 << 20
     with Server(f"--quota-backend-bytes={limit}", f"--api-quota-bytes=consul={limit // 3}") as server:
         gateway = server.member.gateway
-        gateway.call("/v3/auth/user/add", {"name": "root", "password": "secret"})
-        gateway.call("/v3/auth/role/add", {"name": "root"})
-        gateway.call("/v3/auth/user/grant", {"user": "root", "role": "root"})
-        gateway.call("/v3/auth/enable", {})
-        token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
+        gateway.enable_authentication("secret")
+        gateway.log_in("root", "secret")
 
         def transaction(verb: str, number: int) -> bool:
             keys = [f"{number}/{index}/{'n' * 200}" for index in range(128)]
             return server.consul.ask("PUT", "txn", [{"KV": {"Verb": verb, "Key": key}} for key in keys])[0] == 200
 
-        def as_root(path: str, body: str) -> str:
-            gateway.connection.request("POST", path, body, {"Authorization": token})
-            response = gateway.connection.getresponse()
-            text = response.read().decode()
-            assert response.status == 200, f"{path} as root: {text}"
-            return text
-
         written = next(number for number in range(1000) if not transaction("set", number))
         assert all(transaction("delete", number) for number in range(written)), "a delete was refused"
-        size = int(re.search(r'"dbSizeInUse":"(\d+)"', as_root("/v3/maintenance/status", "{}"))[1])
+        size = int(gateway.status()["dbSizeInUse"])
         assert size > limit, f"the store has only {size} bytes, so the check shows nothing"
         # A member looks at its quota with every heartbeat, and a restart takes longer than that.
         assert server.member.stop() == 0, "exit code"
         server.member.start()
         until(30, lambda: gateway.get("/readyz")[0] == 200, "the member is not ready")
         server.metric("usage_bytes", "consul")
-        token = gateway.call("/v3/auth/authenticate", {"name": "root", "password": "secret"})["token"]
-        as_root("/v3/kv/put", f'{{"key":"{encode("a")}"}}')
-        assert "NOSPACE" not in as_root("/v3/maintenance/alarm", "{}"), "the alarm was raised"
+        gateway.log_in("root", "secret")
+        gateway.put("a", "")
+        assert "NOSPACE" not in str(gateway.call("/v3/maintenance/alarm", {})), "the alarm was raised"
         until(30, lambda: transaction("set", 0), "Consul stays refused with nothing left to delete")
 
 
 def test_a_malformed_quota_stops_the_start() -> None:
     for value, message in [("redis=1", "unknown API"), ("etcd=1X", "API=BYTES"), ("etcd=1,etcd=2", "listed twice")]:
-        done = subprocess.run(
-            [places.synod(), "serve", "--data-dir=/dev/null/unused", f"--api-quota-bytes={value}"],
-            capture_output=True, text=True, timeout=60)
+        done = synod("serve", "--data-dir=/dev/null/unused", f"--api-quota-bytes={value}")
         assert done.returncode != 0 and message in done.stderr, f"{done}"

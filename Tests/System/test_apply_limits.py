@@ -1,7 +1,6 @@
 """Checks that commands with large results or extreme values leave every member running, within bounded memory."""
 
 import hashlib
-import http.client
 import io
 import struct
 import tarfile
@@ -10,6 +9,7 @@ import pytest
 from harness.consul import Agents
 from harness.gateway import GatewayError, decode, encode
 from harness.servers import until
+from harness.web import exchange
 
 VALUE = "v" * 400_000
 KEYS = 3
@@ -31,12 +31,10 @@ def consul_transaction(cluster: Agents, ranges: int, key: str | None) -> tuple:
 
 
 def etcd_error(cluster: Agents, key: str | None) -> str:
-    try:
+    with pytest.raises(GatewayError) as refusal:
         etcd_transaction(cluster, TOO_MANY, key)
-    except GatewayError as error:
-        assert error.code == 8, f"expected RESOURCE_EXHAUSTED, got {error}"
-        return str(error)
-    raise AssertionError("the oversized response was sent")
+    assert refusal.value.code == 8, f"expected RESOURCE_EXHAUSTED, got {refusal.value}"
+    return str(refusal.value)
 
 
 @pytest.fixture(scope="module")
@@ -135,11 +133,8 @@ def test_followers_build_no_read_results(cluster: Agents, peaks: dict[str, int])
     # The response grows past the limit only through the transaction's own write, so the command is applied.
     key = encode("grown")
     operations = [{"request_put": {"key": key, "value": encode(VALUE * 2)}}] + [{"request_range": {"key": key}}] * TOO_MANY
-    try:
+    with pytest.raises(GatewayError, match=r"was applied \(succeeded: true"):
         cluster.members[0].gateway.call("/v3/kv/txn", {"success": operations}, timeout=60)
-        raise AssertionError("the oversized response was sent")
-    except GatewayError as error:
-        assert "was applied (succeeded: true" in str(error), error
     for member in cluster.members:
         assert member.gateway.range("grown").get("kvs"), f"{member.name} lacks the transaction's write"
     growth = {member.name: member.reading("VmHWM") - peaks[member.name] for member in cluster.members[1:]}
@@ -149,10 +144,6 @@ def test_followers_build_no_read_results(cluster: Agents, peaks: dict[str, int])
 
 def test_a_snapshot_with_an_extreme_lock_index_is_refused(cluster: Agents) -> None:
     client = cluster.of(cluster.members[0])
-    connection = http.client.HTTPConnection("127.0.0.1", client.port, timeout=30)
-    connection.request("PUT", "/v1/snapshot", snapshot_with_lock_index(b"\xff" * 9 + b"\x01"))
-    response = connection.getresponse()
-    message = response.read().decode()
-    connection.close()
-    assert response.status == 500 and "LockIndex" in message, f"{response.status} {message}"
+    status, message, _ = exchange(client.port, "PUT", "/v1/snapshot", snapshot_with_lock_index(b"\xff" * 9 + b"\x01"))
+    assert status == 500 and b"LockIndex" in message, f"{status} {message}"
     client.get("kv/data/0")

@@ -17,15 +17,14 @@ import time
 
 import pytest
 from harness import options, places
-from harness.backups import CLEAN, fill, goes_on, leases, restore, rows, run
+from harness.backups import CLEAN, fill, goes_on, leases, restore, restored, rows, run
 from harness.put_load import Load
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, Unstarted, free_port, log, until
 
 
 def backup(path, member, *flags):
     """Takes one, and returns the revision that it says it holds."""
-    done = run("backup", path, *(flags or (f"--endpoint={member.endpoint}",)))
-    assert done.returncode == 0, f"backup: {done.stderr}"
+    done = run("backup", path, *(flags or (f"--endpoint={member.endpoint}",)), code=0)
     return int(re.search(r"holds revision (\d+)", done.stdout).group(1))
 
 
@@ -64,9 +63,7 @@ def test_a_backup_taken_under_load_restores_every_revision_to_one_member_and_to_
         # Under its name there is a whole one, and nothing beside it.
         assert sorted(os.listdir(tmp_path)) == [f"m{n}.backup" for n in (1, 2, 3)], str(os.listdir(tmp_path))
         for (path, revision), size in zip(taken, (1, 3, 3)):
-            new = Cluster("synod", size)
-            restore(path, new)
-            with new:
+            with restored(path, size) as new:
                 before = rows(new.members[0], revision)
                 compare(source.members[0], new.members, revision, since)
                 goes_on(new, revision, before)
@@ -85,18 +82,13 @@ def test_a_stopped_directory_and_a_restored_cluster_give_the_same_backup(tmp_pat
         assert backup(other, member, f"--data-dir={member.directory}") == revision, "another revision while it runs"
         assert member.stop() == 0, "it does not stop in order"
         assert backup(other, member, f"--data-dir={member.directory}") == revision, "another revision"
-        member.start()
-        source.wait_ready()
-        new = Cluster("synod", 1)
-        restore(other, new)
-        with new:
+        source.start(member)
+        with restored(other, 1) as new:
             compare(member, new.members, revision, revision)
             # It gives a backup as well, which may be restored in turn.
             again = os.path.join(tmp_path, "again")
             assert backup(again, new.members[0]) == revision, "another revision"
-            third = Cluster("synod", 1)
-            restore(again, third)
-            with third:
+            with restored(again, 1) as third:
                 compare(member, third.members, revision, revision)
 
 
@@ -145,36 +137,30 @@ def test_a_torn_changed_or_foreign_file_is_refused_and_leaves_nothing(tmp_path):
 
 def test_the_directory_of_a_killed_member_gives_all_that_was_acknowledged(tmp_path) -> None:
     """What a member that was killed has in its log alone is in a backup too, and the member finds everything as it was."""
-    path, log = os.path.join(tmp_path, "killed"), os.path.join(tmp_path, "log")
+    path, wal = os.path.join(tmp_path, "killed"), os.path.join(tmp_path, "log")
     source = Cluster("synod", 3)
     for member in source.members:
-        member.flags.append(f"--wal-dir={log}-{member.name}")
+        member.flags.append(f"--wal-dir={wal}-{member.name}")
     with source:
         fill(source)
         member = source.leader()
         # The two followers alone are a quorum. With one frozen, every acknowledged write is in the leader's WAL.
         frozen = next(other for other in source.members if other is not member)
-        frozen.signal(signal.SIGSTOP)
-        try:
+        with frozen.suspended():
             revision = [member.gateway.put(f"late/{number}", "x") for number in range(300)][-1]
             member.kill()
-        finally:
-            frozen.signal(signal.SIGCONT)
         refused = run("backup", path, f"--data-dir={member.directory}")
         assert refused.returncode == 1 and "--wal-dir" in refused.stderr, f"without its log: {refused.stderr}"
         assert not os.path.exists(path), "there is a backup without the log"
-        flags = f"--data-dir={member.directory}", f"--wal-dir={log}-{member.name}", "--stale"
+        flags = f"--data-dir={member.directory}", f"--wal-dir={wal}-{member.name}", "--stale"
         assert backup(path, member, *flags) == revision, "it lacks what was acknowledged"
         assert backup(path, member, *flags) == revision, "it has changed by being read"
         # What the member had accepted is not in its store by that: others may choose something else.
         other = next(other for other in source.members if other is not member)
         later = other.gateway.put("later", "x")
-        member.start()
-        source.wait_ready()
+        source.start(member)
         assert len({hash_at(member, later) for member in source.members}) == 1, "the members differ"
-        new = Cluster("synod", 1)
-        restore(path, new)
-        with new:
+        with restored(path, 1) as new:
             compare(member, new.members, revision, revision)
     print(f"up to revision {revision}")
 
@@ -236,8 +222,7 @@ def test_a_server_that_stops_during_a_backup_is_noticed_and_does_not_wait_for_it
             assert process.returncode == 1, f"exit code {process.returncode}: {errors}"
             assert b"without a complete response" in errors or b"reset" in errors, str(errors)
             member.gateway.close()
-            member.start()
-            cluster.wait_ready()
+            cluster.start(member)
         print(f"with a backup under way SIGTERM ends the server in {took:.1f} s")
 
 
@@ -246,9 +231,7 @@ def test_a_member_of_a_restored_cluster_that_lost_its_disk_follows_by_a_checkpoi
     with Cluster("synod", 1) as source:
         fill(source)
         revision = backup(path, source.members[0])
-    new = Cluster("synod", 3)
-    restore(path, new)
-    with new:
+    with restored(path, 3) as new:
         wiped = new.members[2]
         wiped.stop()
         shutil.rmtree(wiped.directory)
@@ -266,18 +249,10 @@ def test_restored_members_form_no_cluster_with_an_empty_one(tmp_path):
     with Cluster("synod", 1) as source:
         fill(source)
         backup(path, source.members[0])
-    new = Cluster("synod", 3)
-    restore(path, new)
-    shutil.rmtree(new.members[1].directory)
-    try:
+    with Unstarted("synod", 3) as new:
+        restore(path, new)
+        shutil.rmtree(new.members[1].directory)
         for member in new.members:
             member.start()
-        until(20, lambda: any("belongs to cluster" in text(member) for member in new.members), "nobody says what is wrong")
+        until(20, lambda: any("belongs to cluster" in log(member) for member in new.members), "nobody says what is wrong")
         assert not new.leader(timeout=2), "a cluster has formed of members that begin with different states"
-    finally:
-        new.__exit__(None, None, None)
-
-
-def text(member):
-    with open(member.log, errors="replace") as file:
-        return file.read()

@@ -20,20 +20,12 @@ import time
 import pytest
 from harness import options
 from harness.gateway import GatewayError
+from harness.http2 import PREFACE, frame, literal
+from harness.limited import sized
 from harness.mutated_streams import mutated
 from harness.servers import Cluster, Member, free_port
 
 STREAMS = int(os.environ.get("SYNOD_TEST_STREAMS", "10000"))
-PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
-
-
-def http2_frame(kind, flags, stream, payload):
-    return struct.pack(">I", len(payload))[1:] + bytes([kind, flags]) + struct.pack(">I", stream) + payload
-
-
-def literal(name, value):
-    """A header field without indexing or Huffman coding."""
-    return b"\0" + bytes([len(name)]) + name + bytes([len(value)]) + value
 
 
 def grpc_call(path, message, stream=1, end=True):
@@ -41,13 +33,13 @@ def grpc_call(path, message, stream=1, end=True):
         (b":method", b"POST"), (b":scheme", b"http"), (b":path", path), (b":authority", b"localhost"),
         (b"content-type", b"application/grpc"), (b"te", b"trailers"),
     ]
-    head = http2_frame(1, 4, stream, b"".join(literal(*field) for field in fields))
+    head = frame(1, 4, stream, b"".join(literal(*field) for field in fields))
     body = b"\0" + struct.pack(">I", len(message)) + message
-    return head + http2_frame(0, 1 if end else 0, stream, body)
+    return head + frame(0, 1 if end else 0, stream, body)
 
 
 def valid_client_streams():
-    settings = PREFACE + http2_frame(4, 0, 0, b"")
+    settings = PREFACE + frame(4, 0, 0, b"")
     put = b"\x0a\x03key\x12\x05value"
     watch = b"\x0a\x05\x0a\x03key"
     yield settings + grpc_call(b"/etcdserverpb.KV/Put", put)
@@ -56,7 +48,7 @@ def valid_client_streams():
     yield settings + grpc_call(b"/etcdserverpb.Watch/Watch", watch, end=False)
     yield settings + grpc_call(b"/etcdserverpb.Lease/LeaseKeepAlive", b"\x08\x01", end=False)
     yield settings + b"".join(grpc_call(b"/etcdserverpb.KV/Range", b"\x0a\x01k", 2 * n + 1) for n in range(20))
-    yield settings + http2_frame(6, 0, 0, b"12345678") + http2_frame(8, 0, 0, struct.pack(">I", 1 << 20))
+    yield settings + frame(6, 0, 0, b"12345678") + frame(8, 0, 0, struct.pack(">I", 1 << 20))
     calls = [
         b"POST %b HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%b" % (path, len(body), body)
         for path, body in (
@@ -83,28 +75,22 @@ def valid_client_streams():
 
 def zookeeper_streams():
     """A handshake of ZooKeeper's, and requests of each kind behind it."""
-    def text(value):
-        return struct.pack(">i", len(value)) + value
-
-    def frame(body):
-        return struct.pack(">i", len(body)) + body
-
-    greeting = frame(struct.pack(">iqiq", 0, 0, 10_000, 0) + text(bytes(16)) + b"\0")
-    anyone = struct.pack(">ii", 1, 31) + text(b"world") + text(b"anyone")
-    create = text(b"/bad") + text(b"value") + anyone + struct.pack(">i", 0)
-    delete = text(b"/bad") + struct.pack(">i", -1)
+    greeting = sized(struct.pack(">iqiq", 0, 0, 10_000, 0) + sized(bytes(16)) + b"\0")
+    anyone = struct.pack(">ii", 1, 31) + sized(b"world") + sized(b"anyone")
+    create = sized(b"/bad") + sized(b"value") + anyone + struct.pack(">i", 0)
+    delete = sized(b"/bad") + struct.pack(">i", -1)
     multi = struct.pack(">i?i", 1, False, -1) + create + struct.pack(">i?i", 2, False, -1) + delete
     bodies = {
-        1: create, 2: delete, 4: text(b"/") + b"\1", 5: text(b"/bad") + text(b"x") + struct.pack(">i", -1), 6: text(b"/"),
-        7: text(b"/bad") + anyone + struct.pack(">i", -1), 9: text(b"/"), 12: text(b"/") + b"\1",
-        14: multi + struct.pack(">i?i", -1, True, -1), 17: text(b"/") + struct.pack(">i", 3),
-        22: struct.pack(">i?i", 4, False, -1) + text(b"/") + b"\0" + struct.pack(">i?i", -1, True, -1),
-        100: struct.pack(">i", 0) + text(b"digest") + text(b"a:b"), 103: text(b"/"), 104: text(b"/"), 107: b"", -11: b"",
-        105: struct.pack(">q", 0) + (struct.pack(">i", 1) + text(b"/")) * 5, 106: text(b"/") + struct.pack(">i", 1),
+        1: create, 2: delete, 4: sized(b"/") + b"\1", 5: sized(b"/bad") + sized(b"x") + struct.pack(">i", -1), 6: sized(b"/"),
+        7: sized(b"/bad") + anyone + struct.pack(">i", -1), 9: sized(b"/"), 12: sized(b"/") + b"\1",
+        14: multi + struct.pack(">i?i", -1, True, -1), 17: sized(b"/") + struct.pack(">i", 3),
+        22: struct.pack(">i?i", 4, False, -1) + sized(b"/") + b"\0" + struct.pack(">i?i", -1, True, -1),
+        100: struct.pack(">i", 0) + sized(b"digest") + sized(b"a:b"), 103: sized(b"/"), 104: sized(b"/"), 107: b"", -11: b"",
+        105: struct.pack(">q", 0) + (struct.pack(">i", 1) + sized(b"/")) * 5, 106: sized(b"/") + struct.pack(">i", 1),
     }
-    yield greeting + b"".join(frame(struct.pack(">ii", n, kind) + body) for n, (kind, body) in enumerate(bodies.items()))
+    yield greeting + b"".join(sized(struct.pack(">ii", n, kind) + body) for n, (kind, body) in enumerate(bodies.items()))
     for kind, body in bodies.items():
-        yield greeting + frame(struct.pack(">ii", 1, kind) + body)
+        yield greeting + sized(struct.pack(">ii", 1, kind) + body)
     yield b"mntr"
 
 
@@ -270,11 +256,8 @@ def test_requests_over_the_limits_are_refused(member):
     except OSError:
         pass
     operations = [{"request_put": {"key": f"{n:04}", "value": ""}} for n in range(129)]
-    try:
+    with pytest.raises(GatewayError, match=": etcdserver: too many operations in txn request$"):
         member.gateway.call("/v3/kv/txn", {"success": operations})
-        raise AssertionError("129 operations were taken")
-    except GatewayError as error:
-        assert error.message == "etcdserver: too many operations in txn request", str(error)
     nested = "["*100_000
     try:
         member.gateway.call("/v3/kv/range", {"key": nested})

@@ -18,6 +18,7 @@ from typing import NamedTuple
 import pytest
 from generator import command as generator
 from harness import places
+from harness.report import need
 from harness.swift_flags import FAST_BUILD
 
 ROOT = Path(places.ROOT)
@@ -152,8 +153,7 @@ def group_programs():
 
 @pytest.fixture
 def h2load():
-    if not shutil.which("h2load"):
-        pytest.skip("h2load is not installed")
+    need("h2load")
 
 
 def implausible(figures, path=()):

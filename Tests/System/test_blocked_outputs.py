@@ -10,6 +10,7 @@ import subprocess
 import pytest
 from harness import places
 from harness.cells import Cell, post
+from harness.commands import killed_afterward, synod
 from harness.gateway import Gateway, encode, successor
 from harness.servers import free_port, until
 
@@ -38,13 +39,10 @@ def blocked():
 @contextlib.contextmanager
 def running(*words, **options):
     """Runs a command, and expects SIGTERM to end it."""
-    with subprocess.Popen([places.synod(), *words], stdin=subprocess.DEVNULL, **options) as process:
-        try:
-            yield process
-            process.terminate()
-            assert process.wait(WAIT) in (0, 143)
-        finally:
-            process.kill()
+    with killed_afterward(subprocess.Popen([places.synod(), *words], stdin=subprocess.DEVNULL, **options)) as process:
+        yield process
+        process.terminate()
+        assert process.wait(WAIT) in (0, 143)
 
 
 def serve(folder, port, *flags):
@@ -121,7 +119,7 @@ def test_dropped_lines_are_counted_and_reported_when_the_output_resumes(tmp_path
 def test_the_last_lines_of_a_server_that_cannot_start_reach_every_output(tmp_path):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         words = serve(tmp_path, taken.getsockname()[1], "--log-outputs=stderr,stdout,log")
-        done = subprocess.run([places.synod(), *words], cwd=tmp_path, capture_output=True, text=True, timeout=WAIT)
+        done = synod(*words, cwd=tmp_path, timeout=WAIT)
     assert done.returncode == 1
     for text in done.stdout, done.stderr, (tmp_path / "log").read_text():
         assert " fatal cannot listen" in text.splitlines()[-1]

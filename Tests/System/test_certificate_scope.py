@@ -16,7 +16,7 @@ from harness.cells import PlainSession
 from harness.certificates import Authority
 from harness.gateway import encode
 from harness.secured import CONSUL_TOKEN, Mix, Secured, request
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, free_port, log, until
 from harness.session import ANYONE, Session
 
 BACKUP = ("etcd", "GET", "/synod/backup", None)
@@ -33,22 +33,12 @@ PRIVATE = [(31, ("digest", "ann:" + "A" * 27 + "="))]
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    made = Authority(str(tmp_path_factory.mktemp("certificates")))
-    for name in ("server", "member", "client", "operator", "revoked-client"):
-        made.sign(name)
-    return made
+    return Authority(str(tmp_path_factory.mktemp("certificates")),
+                     signs=["server", "member", "client", "operator", "revoked-client"])
 
 
 def needs_administrator(answer):
     return b"requires an administrator" in answer[1][:400]
-
-
-def mutual_tls(listener, authority, ca=None):
-    return [
-        f"--{listener}-cert-file={authority.file('server.pem')}",
-        f"--{listener}-key-file={authority.file('server.key')}",
-        f"--{listener}-ca-file={ca or authority.path}",
-    ]
 
 
 def refusal(server):
@@ -57,7 +47,7 @@ def refusal(server):
     member.start()
     try:
         assert member.process.wait(15) == 1
-        return pathlib.Path(member.log).read_text()
+        return log(member)
     finally:
         member.kill()
         shutil.rmtree(server.directory)
@@ -130,8 +120,7 @@ def test_a_chubby_acl_does_so_on_a_member_that_does_not_secure_chubby(authority)
         cell.open("/ls/local/private", contents=b"secret", acl={"read": "owners"})
         member.stop()
         member.flags = [flag for flag in member.flags if "chubby" not in flag] + ["--listen-chubby="]
-        member.start()
-        server.wait_ready()
+        server.start(member)
         assert needs_administrator(server.ask(*BACKUP))
 
 
@@ -141,7 +130,7 @@ def test_an_applications_ca_makes_no_administrators(authority, listener):
 
     def server(*flags):
         made = Secured(Mix(chubby="certificates"), authority)
-        made.members[0].flags += [f"--listen-{listener}=127.0.0.1:{port}", *mutual_tls(listener, authority), *flags]
+        made.members[0].flags += [f"--listen-{listener}=127.0.0.1:{port}", *authority.listener_flags(listener), *flags]
         return made
 
     assert f"--{listener}-cert-allowed-cn" in refusal(server())
@@ -155,7 +144,7 @@ def test_the_admin_port_closes_while_a_client_port_trusts_its_ca(authority, tmp_
     context.load_cert_chain(*operators.sign("operator"))
     shared, own = tmp_path / "clients.pem", pathlib.Path(authority.path).read_text()
     shared.write_text(own)
-    flags = mutual_tls("admin", authority, operators.path) + mutual_tls("chubby", authority, shared)
+    flags = authority.listener_flags("admin", operators.path) + authority.listener_flags("chubby", shared)
     with Secured(Mix(), flags=flags) as server:
         assert is_served(server.ports["admin"], context)
         shared.write_text(own + pathlib.Path(operators.path).read_text())
@@ -180,7 +169,7 @@ def test_a_revoked_certificate_is_refused_on_every_port(authority, tmp_path):
         f"--zookeeper-trust-store={authority.path}",
     ]
     for listener in ("admin", "console"):
-        server.members[0].flags += [*mutual_tls(listener, authority), f"--{listener}-cert-allowed-cn=client,revoked-client"]
+        server.members[0].flags += [*authority.listener_flags(listener), f"--{listener}-cert-allowed-cn=client,revoked-client"]
 
     def admitting(name):
         context = authority.context(name)
@@ -262,7 +251,7 @@ def test_a_store_that_serves_as_both_trusts_only_its_trusted_entries(authority, 
     tool("keytool", "-importcert", "-noprompt", "-file", clients.path, "-keystore", store, "-storepass", "changeit")
     with server() as cluster:
         assert opens_session(port, trusted) and not opens_session(port, authority.context("client"))
-        assert "127.0.0.1:2181" not in pathlib.Path(cluster.members[0].log).read_text(), "the plaintext port is open"
+        assert "127.0.0.1:2181" not in log(cluster.members[0]), "the plaintext port is open"
 
 
 @pytest.mark.parametrize(

@@ -9,7 +9,6 @@ import concurrent.futures
 import os
 import random
 import signal
-import subprocess
 import tempfile
 import time
 from collections.abc import Callable
@@ -17,8 +16,9 @@ from typing import Any
 
 import pytest
 from harness import options, peers, places
-from harness.cells import Cell, PlainSession, Refused, post
+from harness.cells import Cell, PlainSession, Refused, post, running_proxy
 from harness.certificates import Authority
+from harness.commands import run_program, synod
 from harness.servers import Member, free_port, until
 from harness.terminal import Terminal
 
@@ -181,8 +181,7 @@ def test_a_client_generated_from_the_proto_file_makes_every_call(cell: Cell) -> 
     with tempfile.TemporaryDirectory() as folder:
         for words in (["-m", "grpc_tools.protoc", "-I", FORMS, "--python_out=.", "--grpc_python_out=.", "chubby.proto"],
                       ["-c", GENERATED_CLIENT, address_of_master(cell)]):
-            done = subprocess.run([os.path.join(PYTHON, "bin", "python3"), *words], cwd=folder, capture_output=True, text=True, timeout=60)
-            assert done.returncode == 0, done.stderr
+            run_program(os.path.join(PYTHON, "bin", "python3"), *words, cwd=folder, code=0)
 
 
 def test_another_master_comes_within_seconds_and_a_lock_keeps_its_holder(cell: Cell) -> None:
@@ -198,8 +197,7 @@ def test_another_master_comes_within_seconds_and_a_lock_keeps_its_holder(cell: C
                 took.append(f"{time.monotonic() - began:.1f} s")
             finally:
                 master.kill()
-                master.start()
-                cell.wait_ready()
+                cell.start(master)
     print("a fenced write after kill, stop and shutdown of the master: " + ", ".join(took))
 
 
@@ -211,7 +209,7 @@ def test_a_backup_has_the_cell_and_a_new_member_replaces_an_old_one(cell: Cell) 
     first, file = restored.members[0], os.path.join(restored.directory, "backup")
     for words in (["backup", file, f"--endpoint=http://{cell.members[0].endpoint}"],
                   ["restore", file, f"--data-dir={first.directory}", f"--name={first.name}", f"--initial-cluster={first.name}={first.peer_url}"]):
-        subprocess.run([places.synod(), *words], check=True, capture_output=True)
+        synod(*words, code=0)
     with restored:
         assert restored.run("stat", "/ls/local/saved") == stat, "the backup has another file"
         second = Member(restored, 1)
@@ -219,8 +217,7 @@ def test_a_backup_has_the_cell_and_a_new_member_replaces_an_old_one(cell: Cell) 
         restored.members.append(second)
         address = f"127.0.0.1:{free_port()}"
         second.flags = [f"--listen-chubby={address}", "--chubby-cell=east", "--initial-cluster-state=existing"]
-        second.start()
-        restored.wait_ready()
+        restored.start(second)
         leaver = first.gateway.status()["header"]["member_id"]
         until(30, lambda: second.gateway.call("/v3/cluster/member/remove", {"ID": leaver}), "the first member stays")
         until(30, lambda: restored.leader(1) is second, "the newcomer does not lead")
@@ -253,9 +250,7 @@ def test_a_tree_is_mirrored_into_another_cell(cell: Cell) -> None:
 
 def test_a_proxy_keeps_renewals_and_reads_from_the_master(cell: Cell) -> None:
     """C75: the master does not know the clients of the proxy."""
-    address = f"127.0.0.1:{free_port()}"
-    with Terminal(None, places.synod(), "proxy", f"--endpoints={cell.cell_endpoints}", f"--listen={address}", "--principal=proxy") as running:
-        running.wait("^Serving /ls/east")
+    with running_proxy(cell.cell_endpoints, "--principal=proxy", serves="/ls/east") as address:
         cell.run("put", "/ls/local/p", "1", at=address)
         with (Terminal(None, *cell.command("lock", "--delay=10", "--principal=behind", "/ls/local/p", at=address)) as holder,
               Terminal(None, *cell.command("watch", "/ls/local/p", at=address)) as watch):
@@ -271,12 +266,9 @@ def test_a_proxy_keeps_renewals_and_reads_from_the_master(cell: Cell) -> None:
             handle = reader.open("/ls/local/p")["handle"]
             reader.call("GetContentsAndStat", handle=handle)
             master = cell.master()
-            master.signal(signal.SIGSTOP)
-            try:
+            with master.suspended():
                 assert base64.b64decode(reader.call("GetContentsAndStat", handle=handle)["contents"]) == b"4", "another file"
                 watch.wait("^fail-over")
-            finally:
-                master.signal(signal.SIGCONT)
             cell.run("check", sequencer)
             holder.kill()
             cell.run("lock", "/ls/local/p", "--", "true")
@@ -312,25 +304,22 @@ def test_the_name_of_a_cell_is_resolved_to_its_members() -> None:
     cell = Cell(1, "--chubby-cell=127.0.0")
     cell.members[0].flags[0] = "--listen-chubby=127.0.0.77:2390"
     with cell:
-        done = subprocess.run(
-            [places.synod(), "chubby", "ls", "/ls/127.0.0"], env={"SYNOD_CELL_DOMAIN": "77"}, capture_output=True, text=True, timeout=60)
+        done = synod("chubby", "ls", "/ls/127.0.0", env={"SYNOD_CELL_DOMAIN": "77"})
         assert done.stdout == "acl/\n", str(done)
 
 
 def test_the_name_in_a_certificate_is_the_principal() -> None:
     with tempfile.TemporaryDirectory() as folder:
-        authority = Authority(folder)
-        files = {name: authority.sign(name) for name in ("server", "anna", "bob")}
-        flags = [f"--chubby-cert-file={files['server'][0]}", f"--chubby-key-file={files['server'][1]}", f"--chubby-ca-file={authority.path}"]
-        anna, bob = ([f"--cacert={authority.path}", f"--cert={files[name][0]}", f"--key={files[name][1]}"] for name in ("anna", "bob"))
-        with Cell(1, *flags) as cell:
+        authority = Authority(folder, signs=["server", "anna", "bob"])
+        anna, bob = authority.client_flags("anna"), authority.client_flags("bob")
+        with Cell(1, *authority.listener_flags("chubby")) as cell:
             cell.run("put", *anna, "/ls/local/acl/hers", "anna")
             cell.run("put", *anna, "/ls/local/secret", "s")
             assert "no access list" in cell.run("acl", *anna, "--read=typo", "/ls/local/secret", code=1), (
                 "a missing ACL is set")
             cell.run("acl", *anna, "--read=hers", "/ls/local/secret")
             assert cell.run("cat", *anna, "/ls/local/secret") == "s", "anna may not read"
-            said = cell.run("cat", *anna[1:], "/ls/local/secret", code=1)
+            said = cell.run("cat", *anna[2:], "/ls/local/secret", code=1)
             assert "cannot be verified" in said and "--cacert" in said and "sslError" not in said, said
             assert '"bob" may not read' in cell.run("cat", *bob, "--principal=anna", "/ls/local/secret", code=1), (
                 "bob passes for anna")

@@ -4,37 +4,24 @@ import json
 import subprocess
 
 import pytest
-from harness import places
-from harness.cells import Cell, PlainSession, Refused, post
+from harness.cells import Cell, PlainSession, Refused, post, running_proxy
 from harness.certificates import Authority
-from harness.servers import free_port, until
-from harness.terminal import Terminal
+from harness.commands import synod
+from harness.servers import until
 
 SECRET = "/ls/local/shared/code"
 
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    authority = Authority(str(tmp_path_factory.mktemp("certificates")))
-    for name in ("server", "anna", "bob", "admin"):
-        authority.sign(name)
-    return authority
-
-
-def server_flags(authority):
-    return [f"--chubby-cert-file={authority.file('server.pem')}", f"--chubby-key-file={authority.file('server.key')}",
-            f"--chubby-ca-file={authority.path}"]
-
-
-def identity(authority, name):
-    return ["--cacert", authority.path, "--cert", authority.file(f"{name}.pem"), "--key", authority.file(f"{name}.key")]
+    return Authority(str(tmp_path_factory.mktemp("certificates")), signs=["server", "anna", "bob", "admin"])
 
 
 @pytest.fixture
 def cell(authority):
     """Everybody may list the directory, and only Anna may read the file."""
-    with Cell(1, *server_flags(authority)) as cell:
-        anna = identity(authority, "anna")
+    with Cell(1, *authority.listener_flags("chubby")) as cell:
+        anna = authority.client_flags("anna")
         cell.run("put", *anna, "/ls/local/acl/hers", "anna")
         cell.run("mkdir", *anna, "/ls/local/shared")
         cell.run("put", *anna, SECRET, "482913")
@@ -43,14 +30,12 @@ def cell(authority):
 
 
 def test_only_a_reader_learns_the_length_and_the_checksum(cell, authority):
-    anna, bob = identity(authority, "anna"), identity(authority, "bob")
+    anna, bob = authority.client_flags("anna"), authority.client_flags("bob")
     assert "length: 6\n" in cell.run("stat", *anna, SECRET)
     assert cell.run("ls", *anna, "-l", "/ls/local/shared").startswith("6\t")
     assert "length: -\nchecksum: -\n" in cell.run("stat", *bob, SECRET)
     assert cell.run("ls", *bob, "-l", "/ls/local/shared").startswith("-\t")
-    proxy = f"127.0.0.1:{free_port()}"
-    with Terminal(None, places.synod(), "proxy", f"--endpoints={cell.cell_endpoints}", f"--listen={proxy}", *bob) as running:
-        running.wait("^Serving")
+    with running_proxy(cell.cell_endpoints, *bob) as proxy:
         for session in PlainSession(proxy), PlainSession(cell.cell_endpoints, authority.context("bob")):
             opened = session.call("Open", path=SECRET)
             directory = session.call("Open", path="/ls/local/shared", rights={"read": True})
@@ -61,7 +46,7 @@ def test_only_a_reader_learns_the_length_and_the_checksum(cell, authority):
 
 
 def test_a_mirror_does_not_publish_a_protected_file(cell, authority):
-    anna = identity(authority, "anna")
+    anna = authority.client_flags("anna")
     mirror = ["mirror", *anna, "--once", "/ls/local/shared", "/ls/local/copy"]
     assert "has a read ACL" in cell.run(*mirror, code=1)
     assert cell.run("ls", *anna, "/ls/local/copy") == ""
@@ -72,10 +57,8 @@ def test_a_mirror_does_not_publish_a_protected_file(cell, authority):
 
 def restart(cell, *flags):
     member = cell.members[0]
-    assert member.stop() == 0
     member.flags = [member.flags[0], *flags]
-    member.start()
-    cell.wait_ready()
+    cell.restart(member)
 
 
 def test_without_authentication_acls_admit_nobody_until_the_operator_enables_it(cell, authority):
@@ -88,8 +71,8 @@ def test_without_authentication_acls_admit_nobody_until_the_operator_enables_it(
     assert json.loads(done.stdout)["code"] == 7
     impostor = PlainSession(cell.cell_endpoints, principal="admin")
 
-    restart(cell, *server_flags(authority), "--chubby-administrator=admin")
-    assert cell.run("cat", *identity(authority, "admin"), SECRET) == "482913"
+    restart(cell, *authority.listener_flags("chubby"), "--chubby-administrator=admin")
+    assert cell.run("cat", *authority.client_flags("admin"), SECRET) == "482913"
 
     def is_ended():
         try:
@@ -103,7 +86,6 @@ def test_without_authentication_acls_admit_nobody_until_the_operator_enables_it(
 
 
 def test_an_administrator_needs_authentication(tmp_path):
-    done = subprocess.run([places.synod(), "serve", f"--data-dir={tmp_path}", "--chubby-administrator=admin"],
-                          capture_output=True, text=True, check=False, timeout=20)
+    done = synod("serve", f"--data-dir={tmp_path}", "--chubby-administrator=admin", timeout=20)
     assert done.returncode != 0
     assert "--chubby-administrator needs --chubby-ca-file" in done.stderr

@@ -5,10 +5,7 @@ import json
 import time
 
 import pytest
-from harness import places
-from harness.cells import Cell, PlainSession
-from harness.servers import free_port
-from harness.terminal import Terminal
+from harness.cells import Cell, PlainSession, running_proxy
 
 #: More than the 100 streams that HTTP/2 libraries commonly assume.
 WAITERS = 110
@@ -25,9 +22,7 @@ def master():
 
 @pytest.fixture(scope="module")
 def proxy(master):
-    address = f"127.0.0.1:{free_port()}"
-    with Terminal(None, places.synod(), "proxy", f"--endpoints={master}", f"--listen={address}") as running:
-        running.wait("^Serving /ls/local")
+    with running_proxy(master, serves="/ls/local") as address:
         yield address
 
 

@@ -6,11 +6,10 @@ import threading
 
 import pytest
 from harness import places
-from harness.cells import Cell, PlainSession, Refused
+from harness.cells import Cell, PlainSession, Refused, running_proxy
 from harness.certificates import Authority
 from harness.servers import free_port, until
 from harness.terminal import Terminal
-from test_chubby_acls import identity, server_flags
 from test_chubby_scripts import Cacher, ask, sessions
 
 # A cacher holds up a write until the test releases it, which is longer than any call here may take.
@@ -25,24 +24,17 @@ def cell():
 
 @pytest.fixture(scope="module")
 def proxy(cell):
-    address = f"127.0.0.1:{free_port()}"
-    words = [f"--endpoints={cell.cell_endpoints}", f"--listen={address}", "--principal=proxy"]
-    with Terminal(None, places.synod(), "proxy", *words) as running:
-        running.wait("^Serving")
+    with running_proxy(cell.cell_endpoints, "--principal=proxy") as address:
         yield address
 
 
 @pytest.fixture
 def secured(tmp_path):
     """A cell that can have ACLs, a proxy for it, and the CA of both."""
-    authority, address = Authority(str(tmp_path)), f"127.0.0.1:{free_port()}"
-    for name in ("server", "client"):
-        authority.sign(name)
-    with Cell(1, LEASE, *server_flags(authority)) as cell:
-        words = [f"--endpoints={cell.cell_endpoints}", f"--listen={address}", *identity(authority, "client")]
-        with Terminal(None, places.synod(), "proxy", *words) as running:
-            running.wait("^Serving")
-            yield cell, address, authority
+    authority = Authority(str(tmp_path), signs=["server", "client"])
+    with (Cell(1, LEASE, *authority.listener_flags("chubby")) as cell,
+          running_proxy(cell.cell_endpoints, *authority.client_flags("client")) as address):
+        yield cell, address, authority
 
 
 @pytest.fixture
@@ -130,7 +122,7 @@ def test_the_writes_of_one_client_keep_their_order_and_take_effect_once(cell, pr
 
 def test_a_handle_keeps_its_node_and_its_permissions_in_another_session(secured, pool):
     cell, proxy, authority = secured
-    other, tls = PlainSession(proxy), identity(authority, "client")
+    other, tls = PlainSession(proxy), authority.client_flags("client")
     cell.run("put", *tls, "/ls/local/acl/nobody", "")
     replaced, restricted = (other.open(f"/ls/local/{name}")["handle"] for name in ("replaced", "restricted"))
     read_only = other.call("Open", path="/ls/local/acl/nobody", rights={"read": True})["handle"]

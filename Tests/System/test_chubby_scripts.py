@@ -1,47 +1,25 @@
 """A cell for scripts: calls without a session, the master's address, bounded waits for a lock, and the metrics."""
 
 import concurrent.futures
-import http.client
 import json
 import re
 import signal
 import socket
 import subprocess
 import urllib.parse
-from dataclasses import dataclass
 
 import pytest
-from harness import places
 from harness.admin import admin
-from harness.cells import SERVICE, Cell, PlainSession
+from harness.cells import SERVICE, Cell, PlainSession, running_proxy
 from harness.certificates import Authority
-from harness.servers import free_port, until
+from harness.commands import curl
+from harness.servers import until
 from harness.terminal import Terminal
-
-
-@dataclass
-class Response:
-    status: int
-    headers: http.client.HTTPMessage
-    body: bytes
-
-    @property
-    def json(self):
-        return json.loads(self.body)
+from harness.web import exchange
 
 
 def ask(address, target, body=b"", method="POST", headers=None, **query):
-    connection = http.client.HTTPConnection(address, timeout=30)
-    try:
-        connection.request(method, target + ("?" + urllib.parse.urlencode(query) if query else ""), body, headers or {})
-        response = connection.getresponse()
-        return Response(response.status, response.headers, response.read())
-    finally:
-        connection.close()
-
-
-def curl(*words):
-    return subprocess.run(["curl", "-sS", "--noproxy", "*", *words], capture_output=True, text=True, timeout=60).stdout
+    return exchange(address, method, target + ("?" + urllib.parse.urlencode(query) if query else ""), body, headers)
 
 
 def metric(member, name):
@@ -77,10 +55,7 @@ def cell():
 
 @pytest.fixture(scope="module")
 def proxy(cell):
-    address = f"127.0.0.1:{free_port()}"
-    words = [f"--endpoints={cell.cell_endpoints}", f"--listen={address}", "--principal=proxy"]
-    with Terminal(None, places.synod(), "proxy", *words) as running:
-        running.wait("^Serving")
+    with running_proxy(cell.cell_endpoints, "--principal=proxy") as address:
         yield address
 
 
@@ -207,24 +182,19 @@ def test_a_proxy_refuses_a_principal_that_it_cannot_use(proxy):
 
 
 def test_the_certificate_decides_acls_quotas_rate_limits_and_attribution(tmp_path):
-    authority = Authority(str(tmp_path))
-    files = {name: authority.sign(name) for name in ("server", "anna", "bob", "carol")}
-    flags = [f"--chubby-cert-file={files['server'][0]}", f"--chubby-key-file={files['server'][1]}"]
-    flags += [f"--chubby-ca-file={authority.path}", "--chubby-quota-nodes=2", "--client-rate-limits=principal:carol=1"]
+    authority = Authority(str(tmp_path), signs=["server", "anna", "bob", "carol"])
     audit = tmp_path / "audit.log"
-    flags.append(f"--audit-log={audit}")
-
-    def identity(name):
-        return ["--cacert", authority.path, "--cert", files[name][0], "--key", files[name][1]]
-
+    flags = [*authority.listener_flags("chubby"), "--chubby-quota-nodes=2", "--client-rate-limits=principal:carol=1",
+             f"--audit-log={audit}"]
     with Cell(1, *flags) as cell:
 
         def call(name, target, body="", version="--http1.1"):
-            return curl(version, *identity(name), "--data-binary", body, f"https://{cell.cell_endpoints}/v1/{target}")
+            return curl(version, *authority.client_flags(name), "--data-binary", body,
+                        f"https://{cell.cell_endpoints}/v1/{target}")
 
         call("anna", "write/ls/local/acl/hers", "anna")
         call("anna", "write/ls/local/secret", "s")
-        cell.run("acl", *identity("anna"), "--read=hers", "--write=hers", "/ls/local/secret")
+        cell.run("acl", *authority.client_flags("anna"), "--read=hers", "--write=hers", "/ls/local/secret")
         assert call("anna", "read/ls/local/secret") == "s"
         for verb in ("read", "write"):
             assert f'"bob" may not {verb}' in json.loads(call("bob", f"{verb}/ls/local/secret"))["message"]

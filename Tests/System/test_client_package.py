@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 from harness import peers, places
+from harness.commands import run_program
 from harness.servers import Cluster, free_port, until
 from harness.swift_flags import FAST_BUILD
 from harness.terminal import Terminal
@@ -26,9 +27,7 @@ long = pytest.mark.skipif(not os.environ.get("SYNOD_LONG_TESTS"), reason="runs a
 
 
 def run(*command, **options):
-    done = subprocess.run([str(word) for word in command], capture_output=True, text=True, timeout=1800, **options)
-    assert done.returncode == 0, done.stdout[-4000:] + done.stderr[-4000:]
-    return done.stdout
+    return run_program(*map(str, command), timeout=1800, code=0, **options).stdout
 
 
 def release(version, repository):

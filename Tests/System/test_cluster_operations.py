@@ -5,20 +5,20 @@ credentials, and with those of each secured API's administrator. Further checks 
 administrator, etcd's own tools, ZooKeeper's reconfig, and the audit log.
 """
 
-import http.client
 import itertools
 import json
 import os
-import socket
 import subprocess
 
 import pytest
 from harness import http2, places
 from harness.certificates import Authority
+from harness.commands import synod
 from harness.gateway import encode
 from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, SUPERUSER, Mix, Secured
 from harness.servers import until
 from harness.session import Session
+from harness.web import exchange
 
 MIXES = [Mix(*modes) for modes in itertools.product(
     ("open", "users", "certificates"), ("open", "superuser"), ("open", "allow", "deny", "certificates"), ("open", "certificates"))]
@@ -64,24 +64,8 @@ def is_refused(answer):
     return status == 0 or any(text in body[:300] for text in REFUSALS)
 
 
-class LocalSocket(http.client.HTTPConnection):
-    def __init__(self, path):
-        super().__init__("localhost", timeout=30)
-        self.path = path
-
-    def connect(self):
-        self.sock = socket.socket(socket.AF_UNIX)
-        self.sock.connect(self.path)
-
-
 def locally(path, method, target, body=None):
-    link = LocalSocket(path)
-    try:
-        link.request(method, target, body and json.dumps(body))
-        reply = link.getresponse()
-        return reply.status, reply.read()
-    finally:
-        link.close()
+    return exchange(path, method, target, body and json.dumps(body))[:2]
 
 
 def with_local_socket(server):
@@ -100,10 +84,7 @@ def tokens(server):
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    authority = Authority(str(tmp_path_factory.mktemp("authority")))
-    authority.sign("server")
-    authority.sign("client")
-    return authority
+    return Authority(str(tmp_path_factory.mktemp("authority")), signs=["server", "client"])
 
 
 @pytest.mark.parametrize("mix", MIXES, ids="-".join)
@@ -228,14 +209,14 @@ def test_reconfig_needs_an_authenticated_client_and_the_superuser_gets_a_backup_
             # Removing the leader would end the connections of these sessions.
             follower = next(member for member in server.members[1:] if member is not server.leader())
             number = next(line for line in lines if f":{follower.peer_port}:" in line).split("=")[0].split(".")[1]
-            anonymous.connection.write(anonymous.connection.request("reconfig", (None, number, None, -1))[1])
-            assert anonymous.connection.receive().error == -102, "an ACL for world:anyone lets every client remove a member"
+            reply = anonymous.connection.ask("reconfig", None, number, None, -1)
+            assert reply.error == -102, "an ACL for world:anyone lets every client remove a member"
             admin.ask("reconfig", None, number, None, -1)
             anonymous.ask("auth", 0, "digest", b"super:guessed")
         for member in server.members[1:]:
             member.kill()
-        subprocess.run([places.synod(), "backup", os.path.join(server.directory, "backup"), "--stale", f"--user={SUPERUSER}",
-                        f"--endpoint={server.members[0].endpoint}"], capture_output=True, check=True, timeout=60)
+        synod("backup", os.path.join(server.directory, "backup"), "--stale", f"--user={SUPERUSER}",
+              f"--endpoint={server.members[0].endpoint}", code=0)
         for text in ('log in with scheme "digest"', 'set the ACL of "/zookeeper/config" by "digest:super"', "reconfigure the members by an unauthenticated",
                      'reconfigure the members to "server.'):
             assert text in server.log(), f"the log lacks {text!r}"
@@ -262,8 +243,7 @@ def test_administration_and_failed_logins_are_logged_without_secrets():
         server.ask(*OPERATIONS[0], server.etcd_token)
         server.ask("etcd", "POST", "/v3/cluster/member/add", {"peerURLs": ["http://127.0.0.1:1"], "isLearner": True},
                    server.etcd_token)
-        subprocess.run([places.synod(), "backup", os.path.join(server.directory, "backup"),
-                        f"--data-dir={server.members[0].directory}"], capture_output=True, check=True, timeout=60)
+        synod("backup", os.path.join(server.directory, "backup"), f"--data-dir={server.members[0].directory}", code=0)
         log = server.log()
         for text in [
             f'create an ACL token "{token["AccessorID"]}" by token with AccessorID', f'delete an ACL token "{token["AccessorID"]}"',

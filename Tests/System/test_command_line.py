@@ -12,16 +12,14 @@ import time
 
 import pytest
 from harness import places
+from harness.backups import CLEAN
+from harness.commands import killed_afterward, run_program
 from harness.gateway import Gateway, GatewayError
-from harness.servers import Cluster, free_port
-
-CLEAN = {name: value for name, value in os.environ.items() if not name.startswith(("SYNOD_", "ETCD_"))}
+from harness.servers import Cluster, free_port, until
 
 
 def run(*arguments, program=None, env=None, cwd=None, timeout=20):
-    return subprocess.run(
-        [program or places.synod(), *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True,
-        timeout=timeout, env={**CLEAN, **(env or {})}, cwd=cwd)
+    return run_program(program or places.synod(), *arguments, timeout=timeout, env={**CLEAN, **(env or {})}, cwd=cwd)
 
 
 def refused(message, *arguments, code=1, env=None):
@@ -42,19 +40,14 @@ def test_what_cannot_be_done_is_refused_by_name():
 
 def serving(command, env, folder, look):
     """Starts a server, waits until it answers, looks at it, and expects SIGTERM to end it with 0."""
-    process = subprocess.Popen(
-        command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
-        env={**CLEAN, **env}, cwd=folder)
-    try:
+    with killed_afterward(subprocess.Popen(
+            command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True,
+            env={**CLEAN, **env}, cwd=folder)) as process:
         look(process)
         process.send_signal(signal.SIGTERM)
         output, errors = process.communicate(timeout=20)
         assert process.returncode == 0, f"exit code {process.returncode}: {errors}"
         return output, errors
-    finally:
-        if process.poll() is None:
-            process.kill()
-            process.wait()
 
 
 def ready(port):
@@ -119,14 +112,11 @@ def test_acknowledged_writes_survive_sigterm_and_sigkill():
     with Cluster("synod", 1) as cluster:
         member = cluster.members[0]
         member.gateway.put("kept", "1")
-        assert member.stop() == 0, "exit code after SIGTERM"
-        member.start()
-        cluster.wait_ready()
+        cluster.restart(member)
         assert member.gateway.range("kept").get("count") == "1", "after SIGTERM"
         revision = member.gateway.put("kept", "2")
         member.kill()
-        member.start()
-        cluster.wait_ready()
+        cluster.start(member)
         answer = member.gateway.range("kept")
         assert int(answer["kvs"][0]["mod_revision"]) == revision, "after SIGKILL"
         second = run(
@@ -274,14 +264,9 @@ def test_the_data_of_a_real_etcd_is_refused_with_advice_that_works():
             mirror = subprocess.Popen(
                 [places.etcdctls()["3.4"], f"--endpoints={member.endpoint}", "make-mirror", new.members[0].endpoint],
                 env={**CLEAN, "ETCDCTL_API": "3"}, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
-            try:
-                deadline = time.monotonic() + 20
-                while new.members[0].gateway.range("kept/", "kept0").get("count") != "20":
-                    assert mirror.poll() is None and time.monotonic() < deadline, "make-mirror copies the keys"
-                    time.sleep(0.1)
-            finally:
-                mirror.kill()
-                mirror.communicate()
+            with killed_afterward(mirror):
+                until(20, lambda: new.members[0].gateway.range("kept/", "kept0").get("count") == "20",
+                      "make-mirror does not copy the keys")
         # etcd ends by the signal itself.
         member.stop()
         with tempfile.TemporaryDirectory() as folder:

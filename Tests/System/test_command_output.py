@@ -9,6 +9,7 @@ import subprocess
 import pytest
 from harness import places
 from harness.cells import Cell
+from harness.commands import synod
 from harness.servers import free_port, until
 
 WAIT = 60
@@ -31,12 +32,12 @@ def save(cell, saver, path, **options):
         "admin": ["admin", "backup", path, directory],
         "consul": ["consul", "snapshot", "save", f"-http-addr={cell.consul}", path],
     }[saver]
-    return subprocess.run([places.synod(), *words], capture_output=True, timeout=WAIT, **options)
+    return synod(*words, timeout=WAIT, text=False, **options)
 
 
 def assert_is_complete(saver, path):
     words = ["consul", "snapshot", "inspect"] if saver == "consul" else ["backup", "verify"]
-    subprocess.run([places.synod(), *words, path], check=True, capture_output=True, timeout=WAIT)
+    synod(*words, path, timeout=WAIT, code=0)
 
 
 def watchers(cell):
@@ -152,6 +153,5 @@ def test_a_consul_watch_ends_when_its_handler_cannot_print(cell):
 
 @pytest.mark.parametrize("flags", [[], ["--user=root:secret"]])
 def test_backup_names_the_command_for_the_admin_port(cell, flags, tmp_path):
-    done = subprocess.run([places.synod(), "backup", tmp_path / "file", f"--endpoint={cell.admin}", *flags],
-                          capture_output=True, text=True, timeout=WAIT)
+    done = synod("backup", tmp_path / "file", f"--endpoint={cell.admin}", *flags, timeout=WAIT)
     assert done.returncode == 1 and "this is the admin port. Use synod admin backup" in done.stderr

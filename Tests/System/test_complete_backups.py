@@ -8,11 +8,10 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from harness import s3
 from harness.admin import admin
+from harness.commands import synod
 from harness.secured import Mix, Secured, request
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, free_port, log, metric, until
 from test_point_in_time import wait_until_archived
-from test_scheduled_backups import synod
-from test_store_repair import log, metric
 
 needs_age = pytest.mark.skipif(not shutil.which("age-keygen"), reason="age is not installed")
 

@@ -1,5 +1,6 @@
 """The web console in Chromium, against three members."""
 
+import contextlib
 import base64
 import gzip
 import json
@@ -25,11 +26,8 @@ HOSTILE = "<img src=x onerror=alert(1)><script>window.ran=1</script>\"'&amp;"
 
 @pytest.fixture(scope="module")
 def browser():
-    if not shutil.which("chromium"):
-        pytest.skip("chromium is not installed")
-    browser = Page()
-    yield browser
-    browser.close()
+    with contextlib.closing(Page()) as browser:
+        yield browser
 
 
 @pytest.fixture
@@ -51,11 +49,6 @@ def test_the_scripts_pass_tsc_and_eslint():
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def follower(cluster):
-    leader = cluster.leader()
-    return next(each for each in cluster.members if each is not leader)
-
-
 def choose_file(page, file):
     field = page.call("Runtime.evaluate", expression="document.querySelector('[name=file]')")["result"]["objectId"]
     page.call("DOM.setFileInputFiles", files=[str(file)], objectId=field)
@@ -75,8 +68,8 @@ def wait_for_key(member, api, key):
 def test_a_key_is_found_and_edited_and_a_conflict_is_shown_as_a_diff(page, cluster, api):
     user, root = client(api, cluster.leader()), "" if api == "consul" else "/"
     user.create("shop", {"other": "1", "color": "blue"})
-    wait_for_key(follower(cluster), api, f"{root}shop/color")
-    page.visit(follower(cluster), f"data?api={api}")
+    wait_for_key(cluster.roles()[1], api, f"{root}shop/color")
+    page.visit(cluster.roles()[1], f"data?api={api}")
     page.type("q", "COLO")
     page.press("Enter")
     page.click(f"{'/' if api == 'etcd' else ''}shop/color", ".keys")
@@ -110,8 +103,8 @@ def test_a_tree_is_exported_deleted_and_imported(page, cluster, api, tmp_path):
     user, root = client(api, cluster.leader()), "" if api == "consul" else "/"
     values = {f"k{number}": f"value {number}" for number in range(120)}
     user.create("move", values)
-    wait_for_key(follower(cluster), api, f"{root}move/k119")
-    page.visit(follower(cluster), f"data?api={api}&dir={root}move/")
+    wait_for_key(cluster.roles()[1], api, f"{root}move/k119")
+    page.visit(cluster.roles()[1], f"data?api={api}&dir={root}move/")
     page.click("Next page")
     page.wait("document.querySelectorAll('.keys li').length === 20")
     page.call("Page.setDownloadBehavior", behavior="allow", downloadPath=str(tmp_path))
@@ -144,7 +137,7 @@ def test_a_service_fails_and_recovers_without_a_reload(page, cluster):
     consul = Client(cluster.leader().ports["consul"])
     for service in ("accounts", "web"):
         register(consul, "n1", service)
-    page.visit(follower(cluster), "services")
+    page.visit(cluster.roles()[1], "services")
     page.see("web")
     page.evaluate("window.isSamePage = true")
     register(consul, "n1", "web", "critical", "connection refused")
@@ -165,7 +158,7 @@ def test_the_timeline_names_who_deleted_a_prefix_and_undoes_it(page):
             {f"k{number}": str(number) for number in range(500)},
         )
         user.create("app", values)
-        page.visit(follower(server), "timeline?prefix=app/")
+        page.visit(server.roles()[1], "timeline?prefix=app/")
         page.type("password", "wrong")
         page.press("Enter")
         page.see("The token is not valid")
@@ -337,7 +330,7 @@ def test_a_loaded_gzip_file_keeps_its_bytes_unless_it_is_edited(page, cluster, t
 
 def test_a_leadership_that_returns_at_once_is_recorded():
     with with_console(size=2) as server:
-        leader, other = server.leader(), follower(server)
+        leader, other, *_ = server.roles()
 
         def leaders():
             return [change["leader"] for change in Routes(leader).get("metrics")["leaders"]]
@@ -448,7 +441,7 @@ def test_an_ended_lease_keeps_its_lock_until_it_expires_unless_it_is_revoked_aft
     def is_renewed(member):
         return "TTL" in member.gateway.call("/v3/lease/keepalive", {"ID": 7})["result"]
 
-    page.visit(follower(cluster), "locks?prefix=job")
+    page.visit(cluster.roles()[1], "locks?prefix=job")
     page.see("worker-3 · 127.0.0.1")
     page.click("End lease", ".contender")
     page.see("job/7", "dialog")
@@ -467,7 +460,7 @@ def test_an_ended_lease_keeps_its_lock_until_it_expires_unless_it_is_revoked_aft
 
 def test_an_ended_lease_is_not_renewed_by_a_member_that_was_down_or_after_a_restart_of_all():
     with with_console(size=3) as cluster:
-        leader, absent = cluster.leader(), follower(cluster)
+        leader, absent, *_ = cluster.roles()
 
         def is_renewed(member):
             return "TTL" in member.gateway.call("/v3/lease/keepalive", {"ID": 7})["result"]
@@ -475,11 +468,8 @@ def test_an_ended_lease_is_not_renewed_by_a_member_that_was_down_or_after_a_rest
         leader.gateway.call("/v3/lease/grant", {"TTL": 600, "ID": 7})
         absent.kill()
         assert Routes(leader).post("end-session", api="etcd", id="7") == {}
-        for member in cluster.members:
-            member.kill()
-        for member in cluster.members:
-            member.start()
-        cluster.wait_ready()
+        cluster.kill()
+        cluster.start()
         until(30, lambda: not any(map(is_renewed, cluster.members)), "a member renews the lease")
 
         # A later lease with the same ID is not affected.
@@ -495,7 +485,7 @@ def test_an_ended_lease_is_not_renewed_by_a_member_that_was_down_or_after_a_rest
 
 
 def test_no_api_renews_a_session_that_was_ended_on_another_member(cluster):
-    leader, routes = cluster.leader(), Routes(follower(cluster))
+    leader, routes = cluster.leader(), Routes(cluster.roles()[1])
     consul = Client(leader.ports["consul"])
     timed, untimed = (consul.put("session/create", options)["ID"] for options in ({"TTL": "600s"}, {}))
     assert routes.post("end-session", api="consul", id=timed) == {}
@@ -539,8 +529,8 @@ def test_a_renamed_chubby_file_keeps_its_acl_on_the_way_to_the_leader(cluster):
     cell.open("/ls/local/acl/owners", contents=b"owner")
     acl = json.dumps({"read": "", "write": "", "change": "owners"})
     Routes(cluster.leader()).post("put", api="chubby", key="/owned", version=0, acl=acl)
-    wait_for_key(follower(cluster), "chubby", "/owned")
-    routes = Routes(follower(cluster))
+    wait_for_key(cluster.roles()[1], "chubby", "/owned")
+    routes = Routes(cluster.roles()[1])
     version = routes.get("key", api="chubby", key="/owned")["version"]
     routes.post("copy", api="chubby", key="/owned", version=version, to="/moved", rename="true")
     assert {"name": "Change ACL", "value": "owners"} in routes.get("key", api="chubby", key="/moved")["details"]
@@ -595,7 +585,7 @@ def test_the_overview_shows_the_lag_of_a_migration(page):
 
 def test_the_overview_shows_the_leader_being_killed_and_then_the_loss_of_the_quorum(page):
     with with_console(size=3, flags=["--consul-ui"]) as server:
-        leader, watched = server.leader(), follower(server)
+        leader, watched, *_ = server.roles()
         page.visit(watched, "", port="consul", base="/ui/")
         page.see(f"leader {leader.name} · 3 of 3 voters up · survives 1 more failure", ".health")
         page.see("Recorded since", ".leaders")

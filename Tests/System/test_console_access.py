@@ -2,7 +2,6 @@
 
 import base64
 import hashlib
-import http.client
 import json
 import os
 import re
@@ -12,6 +11,7 @@ from pathlib import Path
 import pytest
 from harness.cells import PlainSession
 from harness.certificates import Authority
+from harness.commands import run_program
 from harness.console import Routes, b64, with_console
 from harness.console_demo import register
 from harness.consul import Client
@@ -20,6 +20,7 @@ from harness.gateway import encode, successor
 from harness.secured import CONSUL_TOKEN, ETCD_PASSWORD, SUPERUSER, Mix, request
 from harness.servers import program
 from harness.session import ANYONE, Session
+from harness.web import exchange
 
 FILES = Path(__file__).parents[2] / "Console"
 ADMINISTRATIVE = ("overview", "metrics", "acl/secret", "end-session/preview")
@@ -418,9 +419,7 @@ def test_only_an_unsecured_synod_serve_opens_the_default_port(command, is_open, 
     script = f"""ip link set lo up; {"SYNOD_CONSUL_UI=true" if "block_endpoints" in command else ""} ./{command} >log 2>&1 & server=$!
         until grep -q 'ready to serve' log; do kill -0 $server || exit 1; sleep 0.05; done
         for url in 2382/ 8500/ui/; do curl --noproxy '*' -s http://127.0.0.1:$url | grep -c app.js; done; kill $server; wait"""
-    done = subprocess.run(
-        ["unshare", "-rn", "sh", "-c", script], cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True
-    )
+    done = run_program("unshare", "-rn", "sh", "-c", script, cwd=tmp_path, code=0)
     assert json.loads(f"[{','.join(done.stdout.split())}]") == [is_open, has_ui]
     assert ("http://127.0.0.1:2382/" in (tmp_path / "log").read_text()) == is_open
     is_in_vain = any(word in command for word in ("--consul-ui", "--console-read-only", "block_endpoints"))
@@ -428,16 +427,12 @@ def test_only_an_unsecured_synod_serve_opens_the_default_port(command, is_open, 
 
 
 def test_a_trusted_certificate_makes_an_administrator(tmp_path):
-    authority = Authority(str(tmp_path))
-    for name in ("server", "client"):
-        authority.sign(name)
-    files = {"cert": authority.file("server.pem"), "key": authority.file("server.key"), "ca": authority.path}
-    with with_console(Mix(consul="deny"), flags=[f"--console-{kind}-file={path}" for kind, path in files.items()]) as server:
+    authority = Authority(str(tmp_path), signs=["server", "client"])
+    with with_console(Mix(consul="deny"), flags=authority.listener_flags("console")) as server:
         port = server.ports["console"]
         assert request(port, "GET", "/", context=authority.context(None))[0] == 0
-        link = http.client.HTTPSConnection("127.0.0.1", port, context=authority.context("client"))
-        link.request("GET", "/api/overview", headers={"X-Synod-Console": "1"})
-        assert json.load(link.getresponse())["health"] == "healthy"
+        overview = exchange(port, "GET", "/api/overview", headers={"X-Synod-Console": "1"}, context=authority.context("client"))
+        assert overview.json["health"] == "healthy"
 
 
 def test_where_sasl_is_required_only_its_users_log_in(tmp_path):

@@ -8,7 +8,7 @@ from harness.console import Routes, b64, with_console
 from harness.secured import CONSUL_TOKEN, Mix
 from harness.servers import until
 from harness.session import ANYONE, Session
-from test_console import browser, choose_file, follower, page  # noqa: F401
+from test_console import browser, choose_file, page  # noqa: F401
 
 ANN = ("digest", "ann:" + base64.b64encode(hashlib.sha1(b"ann:word").digest()).decode())
 
@@ -73,7 +73,7 @@ def test_chubby_nodes_get_their_acls_through_a_follower(page, tmp_path):  # noqa
     file.parent.mkdir()
     file.write_text(json.dumps(nodes))
     with with_console(Mix(consul="deny"), size=3) as server:
-        member = follower(server)
+        member = server.roles()[1]
         page.visit(member, "data?api=chubby")
         page.type("password", CONSUL_TOKEN)
         page.press("Enter")

@@ -23,9 +23,7 @@ def cluster():
 
 @pytest.fixture(scope="module")
 def member(cluster):
-    member = cluster.of(cluster.members[1])
-    until(20, lambda: member.ask("GET", "status/leader")[1], "no leader")
-    return member
+    return cluster.ready_client(1)
 
 
 @pytest.fixture(scope="module")
@@ -104,8 +102,7 @@ def test_requests_go_on_when_a_member_dies(cluster: Agents, agent: Agent) -> Non
     until(30, lambda: agent.client.ask("PUT", "kv/a", "2")[0] == 200, "nobody takes a write")
     waiting.join(50)
     assert found and found[0][0] == 200 and found[0][1][0]["Value"] == "Mg==", f"{found}"
-    first.start()
-    cluster.wait_ready()
+    cluster.start(first)
 
 
 def test_an_agent_is_missed(agent: Agent, member: Client) -> None:

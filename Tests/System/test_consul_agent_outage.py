@@ -17,6 +17,7 @@ from harness.consul import Client
 from harness.consul_site import Site
 from harness.servers import free_port, until
 from harness.terminal import Terminal
+from harness.web import exchange
 
 ACL = {"enabled": True, "default_policy": "deny", "tokens": {"initial_management": ROOT_TOKEN}}
 CLIENT_ACL = {"tokens": {"agent": ROOT_TOKEN, "dns": ROOT_TOKEN}}
@@ -24,10 +25,7 @@ WEB = "health/service/web?cached"
 
 
 def get(agent, path, token=ROOT_TOKEN, control=""):
-    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", agent.port, timeout=60)) as link:
-        link.request("GET", f"/v1/{path}", headers={"X-Consul-Token": token, "Cache-Control": control})
-        response = link.getresponse()
-        return response.status, response.read(), response.headers
+    return exchange(agent.port, "GET", f"/v1/{path}", headers={"X-Consul-Token": token, "Cache-Control": control}, timeout=60)
 
 
 def dig(agent, *words):

@@ -3,14 +3,12 @@
 import contextlib
 import json
 import socket
-import ssl
-import subprocess
 import threading
 import time
 
 import pytest
-from harness import places
 from harness.certificates import Authority
+from harness.commands import synod
 from harness.configured_agent import Agent
 from harness.servers import until
 
@@ -92,10 +90,8 @@ def test_a_script_keeps_no_more_output_than_its_definition_allows(agent):
 
 
 def test_a_tcp_check_with_tls_needs_a_handshake(agent, tmp_path):
-    authority = Authority(str(tmp_path))
-    authority.sign("server")
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(authority.file("server.pem"), authority.file("server.key"))
+    authority = Authority(str(tmp_path), signs=["server"])
+    context = authority.server_context()
     with serving(lambda connection: context.wrap_socket(connection, server_side=True).close()) as secure, \
             serving(lambda _: None) as plain:
         assert result(agent, "plain", TCP=plain)[0] == "passing"
@@ -108,8 +104,7 @@ def test_a_tcp_check_with_tls_needs_a_handshake(agent, tmp_path):
 def test_checks_trust_the_ca_certificates_in_ssl_cert_file(tmp_path, monkeypatch):
     authority = Authority(str(tmp_path))
     authority.sign("server", names="subjectAltName=IP:127.0.0.1,DNS:web.test")
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(authority.file("server.pem"), authority.file("server.key"))
+    context = authority.server_context()
     monkeypatch.setenv("SSL_CERT_FILE", authority.path)
     agent = Agent(tmp_path / "one", server=True)
     with agent.running(), serving(lambda connection: context.wrap_socket(connection, server_side=True).close()) as secure:
@@ -121,7 +116,7 @@ def test_checks_trust_the_ca_certificates_in_ssl_cert_file(tmp_path, monkeypatch
 def test_an_unreadable_ssl_cert_file_is_reported(tmp_path, monkeypatch):
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "missing.pem"))
     (tmp_path / "agent.hcl").write_text('data_dir = "data"')
-    done = subprocess.run([places.synod(), "consul", "validate", "agent.hcl"], cwd=tmp_path, capture_output=True, text=True, timeout=60)
+    done = synod("consul", "validate", "agent.hcl", cwd=tmp_path)
     assert done.returncode == 0 and "SSL_CERT_FILE has no effect on health checks" in done.stdout
 
 

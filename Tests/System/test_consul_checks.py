@@ -1,10 +1,8 @@
 """What a member finds out by itself for Consul's clients: the checks that it runs, and names that other servers know."""
 
 import contextlib
-import http.server
 import json
 import socket
-import ssl
 import struct
 import threading
 import urllib.request
@@ -13,7 +11,9 @@ from typing import Any
 import pytest
 from harness.certificates import Authority, OwnCertificate
 from harness.consul import Agents, Client
+from harness.limited import dns_frame, dns_over_udp, dns_query, dns_response
 from harness.servers import Cluster, free_port, until
+from harness.web import Website
 
 
 def status(client: Client, name: str) -> str:
@@ -29,7 +29,7 @@ def with_dns(*flags: str):
     port = free_port()
     with Agents(1, f"--listen-consul-dns=127.0.0.1:{port}", *flags) as cluster:
         cluster.dns_port = port
-        until(20, lambda: cluster.of(cluster.members[0]).ask("GET", "status/leader")[1], "no leader")
+        cluster.ready_client()
         yield cluster
 
 
@@ -100,42 +100,24 @@ def test_a_check_sends_udp_packets(client: Client) -> None:
 
 def test_a_check_uses_tls(client: Client, tmp_path) -> None:
     """A server whose certificate nobody vouches for is well only for who does not ask."""
-    class Answer(http.server.BaseHTTPRequestHandler):
-        def do_GET(self) -> None:
-            self.send_response(200)
-            self.end_headers()
-            self.wfile.write(b"over TLS")
-
-        def log_message(self, *words: Any) -> None:
-            pass
-
-    authority = Authority(str(tmp_path))
-    authority.sign("server")
-    server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Answer)
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(authority.file("server.pem"), authority.file("server.key"))
-    server.socket = context.wrap_socket(server.socket, server_side=True)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
-    url = f"https://127.0.0.1:{server.server_port}/"
-    register(client, "any", HTTP=url, Interval="1s", TLSSkipVerify=True)
-    register(client, "trusted", HTTP=url, Interval="1s", Status="passing")
-    until(20, lambda: status(client, "any") == "passing", f"{client.get('agent/checks')['any']}")
-    until(20, lambda: status(client, "trusted") == "critical", "a certificate of nobody's is trusted")
-    server.shutdown()
+    with Website("over TLS", context=Authority(str(tmp_path), signs=["server"]).server_context()) as server:
+        url = f"https://127.0.0.1:{server.server_port}/"
+        register(client, "any", HTTP=url, Interval="1s", TLSSkipVerify=True)
+        register(client, "trusted", HTTP=url, Interval="1s", Status="passing")
+        until(20, lambda: status(client, "any") == "passing", f"{client.get('agent/checks')['any']}")
+        until(20, lambda: status(client, "trusted") == "critical", "a certificate of nobody's is trusted")
 
 
 def test_other_names_are_forwarded_to_the_recursors(cluster: Agents, plain: Agents) -> None:
     """Of two name servers the first is not there."""
     names, without = cluster.dns_port, plain.dns_port
-    answer = look_up(names, "example.com")
-    assert answer[:2] == question("x")[:2] and answer[-4:] == bytes([10, 9, 8, 7]), f"{answer!r}"
+    answer = dns_over_udp(names, "example.com", 20)
+    assert answer[:2] == dns_query("x")[:2] and answer[-4:] == bytes([10, 9, 8, 7]), f"{answer!r}"
     with socket.create_connection(("127.0.0.1", names), timeout=20) as link:
-        packet = question("example.org")
-        link.sendall(struct.pack(">H", len(packet)) + packet)
-        length = struct.unpack(">H", link.recv(2, socket.MSG_WAITALL))[0]
-        assert link.recv(length, socket.MSG_WAITALL)[-4:] == bytes([10, 9, 8, 7]), "another answer over TCP"
-    assert look_up(names, "none.service.consul")[3] & 15 == 3, "a name of ours is asked of others"
-    assert look_up(without, "example.com")[3] & 15 == 5, "others' names are not refused"
+        link.sendall(dns_frame("example.org"))
+        assert dns_response(link)[-4:] == bytes([10, 9, 8, 7]), "another answer over TCP"
+    assert dns_over_udp(names, "none.service.consul", 20)[3] & 15 == 3, "a name of ours is asked of others"
+    assert dns_over_udp(without, "example.com", 20)[3] & 15 == 5, "others' names are not refused"
 
 
 def test_a_check_uses_grpc(client: Client, plain: Agents, tmp_path) -> None:
@@ -180,18 +162,6 @@ class NameServer:
                 length = struct.unpack(">H", link.recv(2, socket.MSG_WAITALL))[0]
                 answer = self.answer(link.recv(length, socket.MSG_WAITALL))
                 link.sendall(struct.pack(">H", len(answer)) + answer)
-
-
-def question(name: str) -> bytes:
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    return struct.pack(">HHHHHH", 4711, 0x100, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">HH", 1, 1)
-
-
-def look_up(port: int, name: str) -> bytes:
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as link:
-        link.settimeout(20)
-        link.sendto(question(name), ("127.0.0.1", port))
-        return link.recv(4096)
 
 
 def test_a_client_follows_the_log(refusing: Client, plain: Agents) -> None:

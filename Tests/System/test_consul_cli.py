@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from harness import places
+from harness.commands import synod
 from harness.consul import Agents, Client
 from harness.mixed_site import GOSSIP_KEY, MixedSite
 from harness.servers import until
@@ -26,7 +26,7 @@ def api() -> Iterator[Client]:
 
 def consul(api: Client, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
     environment = {**os.environ, "CONSUL_HTTP_ADDR": f"127.0.0.1:{api.port}", "CONSUL_HTTP_TOKEN": ROOT_TOKEN, **variables}
-    return subprocess.run([places.synod(), "consul", *words], capture_output=True, text=True, timeout=60, env=environment)
+    return synod("consul", *words, env=environment)
 
 
 def test_cas_with_index_zero_creates_a_key_only_once(api: Client) -> None:

@@ -17,7 +17,7 @@ from harness.servers import until
 def cluster():
     with Agents(3) as cluster:
         for member in cluster.members:
-            until(20, lambda: cluster.of(member).ask("GET", "status/leader")[1], "no leader")  # noqa: B023
+            cluster.ready_client(member.index)
         yield cluster
 
 
@@ -143,6 +143,5 @@ def test_a_lock_fences_through_the_death_of_the_leader(cluster: Agents) -> None:
     assert new > old, f"the lock's number was {old} and is {new}"
     assert client.put(f"fence/{old}/lock", "late") is False, "a late holder has written"
     assert client.put(f"fence/{new}/lock", "in time") is True, "the holder cannot write"
-    leader.start()
-    cluster.wait_ready()
+    cluster.start(leader)
     print(f"free after {waited:.1f} s")

@@ -7,14 +7,14 @@ from typing import Any
 
 import pytest
 from harness import places
+from harness.commands import synod
 from harness.consul import Agents, Client
 from harness.servers import until
 
 
 def consul(client: Client, *words: str, token: str = "", given: str | None = None) -> subprocess.CompletedProcess[str]:
-    return subprocess.run(
-        [places.synod(), "consul", *words], input=given, capture_output=True, text=True, timeout=60,
-        env=dict(os.environ, CONSUL_HTTP_ADDR=f"127.0.0.1:{client.port}", CONSUL_HTTP_TOKEN=token))
+    return synod("consul", *words, input=given,
+                 env=dict(os.environ, CONSUL_HTTP_ADDR=f"127.0.0.1:{client.port}", CONSUL_HTTP_TOKEN=token))
 
 
 def must(client: Client, *words: str, **more: Any) -> str:
@@ -30,17 +30,13 @@ def field(name: str, text: str) -> str:
 @pytest.fixture(scope="module")
 def client():
     with Agents(1) as cluster:
-        client = cluster.of(cluster.members[0])
-        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
-        yield client
+        yield cluster.ready_client()
 
 
 def test_a_cluster_is_copied() -> None:
     """Everything is there afterwards, bytes and secrets included, and a second copy changes nothing."""
     with Agents(1, "--consul-acl=deny") as old, Agents(1, "--consul-acl=deny") as new:
-        source, target = old.of(old.members[0]), new.of(new.members[0])
-        for client in source, target:
-            until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")  # noqa: B023
+        source, target = old.ready_client(), new.ready_client()
         read, write = (field("SecretID", must(client, "acl", "bootstrap")) for client in (source, target))
         keys = [{"key": f"k/{number}", "flags": number, "value": "dmFsdWU="} for number in range(300)]
         keys += [{"key": "ein Schlüssel/%?#&", "flags": 0, "value": "AAEC/w=="}, {"key": "empty", "flags": 1 << 63, "value": ""}]

@@ -1,5 +1,6 @@
 """Servers and client agents obey, report or refuse the keys of Consul's configuration."""
 
+import functools
 import contextlib
 import hashlib
 import http.server
@@ -10,12 +11,12 @@ import resource
 import signal
 import socket
 import struct
-import subprocess
 import tarfile
 import threading
 
 import pytest
 from harness import places
+from harness.commands import dig, synod
 from harness.configured_agent import Agent
 from harness.consul import Agents
 from harness.servers import free_port, until
@@ -25,19 +26,14 @@ LOOPBACK = '{{ GetAllInterfaces | include "network" "127.0.0.1/32" | attr "addre
 
 
 def consul(folder, *words):
-    return subprocess.run([places.synod(), "consul", *words], cwd=folder, capture_output=True, text=True, timeout=60)
+    return synod("consul", *words, cwd=folder)
 
 
 def with_dns(agent):
     """Gives the agent a DNS port. Returns a function that lists the TTL and the data of a name's records."""
     port = free_port()
     agent.write("dns", {"ports": {"dns": port}})
-
-    def lookup(name, kind="A"):
-        output = subprocess.check_output(["dig", "@127.0.0.1", "-p", str(port), "+noall", "+answer", name, kind], text=True)
-        return [(int(line.split()[1]), line.split()[-1]) for line in output.splitlines()]
-
-    return lookup
+    return functools.partial(dig, port)
 
 
 @contextlib.contextmanager
@@ -179,8 +175,7 @@ def test_client_agents_leave_a_frozen_server(tmp_path):
         agents = [Agent(tmp_path / f"app{number}", retry_join=servers) for number in range(3)]
         logs = [stack.enter_context(agent.running()) for agent in agents]
         sessions = {agent.api.put("session/create")["ID"] for agent in agents}
-        leader = cluster.leader()
-        frozen = next(member for member in cluster.members if member is not leader)
+        leader, frozen, *_ = cluster.roles()
         frozen.process.send_signal(signal.SIGSTOP)
         stack.callback(frozen.process.send_signal, signal.SIGCONT)
         for agent in agents:

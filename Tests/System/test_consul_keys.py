@@ -2,10 +2,9 @@
 
 import json
 import re
-import subprocess
 
 import pytest
-from harness import places
+from harness.commands import synod
 
 SECRET = "s3cret"
 SERVER = 'server = true\ndata_dir = "data"\n'
@@ -13,7 +12,7 @@ CLIENT = 'retry_join = ["127.0.0.1"]\ndata_dir = "data"\n'
 
 
 def consul(*words, folder=None):
-    return subprocess.run([places.synod(), "consul", *words], cwd=folder, capture_output=True, text=True, timeout=60)
+    return synod("consul", *words, cwd=folder)
 
 
 def validate(folder, role, text):

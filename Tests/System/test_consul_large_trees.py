@@ -8,6 +8,7 @@ from collections.abc import Iterator
 import pytest
 from harness.consul import Agents, Client
 from harness.servers import until
+from harness.web import send
 
 KEYS = 5_000
 
@@ -31,9 +32,7 @@ def waiting(api: Client) -> int:
 
 
 def block(api: Client, path: str, index: int) -> http.client.HTTPConnection:
-    link = http.client.HTTPConnection("127.0.0.1", api.port, timeout=30)
-    link.request("GET", f"/v1/kv/{path}{'&' if '?' in path else '?'}index={index}")
-    return link
+    return send(api.port, "GET", f"/v1/kv/{path}{'&' if '?' in path else '?'}index={index}")
 
 
 def test_it_ends_the_blocking_queries_that_it_concerns_and_no_others(cluster: Agents) -> None:

@@ -56,9 +56,7 @@ def run_check(client: Client, name: str, **fields: Any) -> str:
 @pytest.fixture(scope="module")
 def client(request):
     with Agents(1, getattr(request, "param", "--consul-script-checks=on")) as cluster:
-        client = cluster.of(cluster.members[0])
-        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
-        yield client
+        yield cluster.ready_client()
 
 
 def test_a_script_inherits_no_descriptor(client: Client) -> None:

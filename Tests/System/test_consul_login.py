@@ -11,8 +11,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from harness import places
 from harness.certificates import Authority
+from harness.commands import synod
 from harness.configured_agent import ROOT_TOKEN, Agent
 
 CURVES = {"ES256": ("P-256", 32), "ES384": ("P-384", 48), "ES512": ("P-521", 66)}
@@ -85,9 +85,7 @@ def agent(tmp_path_factory):
 
 def consul(agent, line, *more, token=ROOT_TOKEN, code=0):
     environment = {**os.environ, "CONSUL_HTTP_ADDR": f"127.0.0.1:{agent.port}", "CONSUL_HTTP_TOKEN": token}
-    done = subprocess.run([places.synod(), "consul", *line.split(), *more], capture_output=True, text=True, timeout=60,
-                          env=environment, cwd=agent.folder)
-    assert done.returncode == code, done.stderr
+    done = synod("consul", *line.split(), *more, env=environment, cwd=agent.folder, code=code)
     return done.stderr if code else done.stdout
 
 

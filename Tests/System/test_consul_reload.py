@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 from harness import places
+from harness.commands import synod
 from harness.configured_agent import ROOT_TOKEN, Agent
 from harness.consul import Client
 from harness.servers import until
@@ -47,7 +48,7 @@ def test_a_reload_adds_changes_and_removes_only_what_the_files_define(agent: Age
         until(20, lambda: agent.statuses().get("service:new") == "passing", "SIGHUP does not start the new check")
 
         agent.remove("new")
-        subprocess.run([places.synod(), "consul", "reload", f"-http-addr=127.0.0.1:{agent.port}"], check=True, timeout=60)
+        synod("consul", "reload", f"-http-addr=127.0.0.1:{agent.port}", code=0)
         assert agent.ports() == {"web": 81, "api": 2}
         assert not any("need a restart" in line for line in log.lines)
 

@@ -12,6 +12,7 @@ import urllib.request
 import pytest
 from harness import places
 from harness.certificates import Authority
+from harness.commands import dig
 from harness.configured_agent import ROOT_TOKEN
 from harness.consul_site import Site
 from harness.servers import free_port, until
@@ -25,11 +26,6 @@ def consul(agent, *words):
     return subprocess.run(command, capture_output=True, text=True, timeout=90)
 
 
-def lookup(port, name):
-    output = subprocess.check_output(["dig", "@127.0.0.1", "-p", str(port), "+noall", "+answer", name], text=True)
-    return [(int(line.split()[1]), line.split()[-1]) for line in output.splitlines()]
-
-
 def test_a_key_protects_servers_and_agents_and_agents_learn_the_servers(tmp_path):
     with Site(tmp_path, encrypt=KEY) as site:
         servers = site.three_servers()
@@ -38,7 +34,7 @@ def test_a_key_protects_servers_and_agents_and_agents_learn_the_servers(tmp_path
         strangers = [site.client("wrong", encrypt=OTHER_KEY).start(), site.client("keyless", encrypt=None).start(),
                      site.server("intruder", encrypt=OTHER_KEY, retry_join=[site.address(0)]).start()]
         client.registered()
-        assert lookup(port, "s1.node.site") == [(7, site.address(1))]
+        assert dig(port, "s1.node.site") == [(7, site.address(1))]
         strangers[0].log.wait("same encrypt key")
         strangers[1].log.wait("refused this agent: set its encrypt key")
         strangers[2].log.wait("cannot reach.*check encrypt")

@@ -7,11 +7,11 @@ import subprocess
 
 import pytest
 from harness import http2, places
+from harness.commands import killed_afterward
 from harness.consul import Agents
 from harness.gateway import GatewayError, encode
 from harness.secured import Mix, Secured
-from harness.servers import Cluster, free_port, until
-from test_store_repair import metric
+from harness.servers import Cluster, free_port, metric, until
 
 
 def test_a_transaction_that_scans_the_same_keys_many_times_is_not_proposed():
@@ -81,14 +81,10 @@ def test_consul_lock_obeys_its_timeout_and_a_signal_while_the_server_is_frozen()
         api = cluster.of(member)
         assert api.put(f"kv/job/.lock?flags=3304740253564472344&acquire={api.put('session/create', {})['ID']}", "") is True
         command = [places.synod(), "consul", "lock", f"-http-addr=127.0.0.1:{api.port}"]
-        waiting = subprocess.Popen([*command, "job", "true"], stderr=subprocess.PIPE, text=True)
-        try:
+        with killed_afterward(subprocess.Popen([*command, "job", "true"], stderr=subprocess.PIPE, text=True)) as waiting:
             until(20, lambda: len(api.get("session/list")) == 2, "the command does not wait")
             member.signal(signal.SIGSTOP)
             waiting.terminate()
             late = subprocess.run([*command, "-timeout=1s", "job", "true"], capture_output=True, text=True, timeout=40)
             assert late.returncode == 1 and "does not respond" in late.stderr
             assert waiting.wait(40) == 1
-        finally:
-            waiting.kill()
-            waiting.communicate()

@@ -3,7 +3,6 @@
 import contextlib
 import os
 import signal
-import socket
 import subprocess
 import time
 
@@ -11,6 +10,7 @@ from harness import consul
 from harness.gateway import encode
 from harness.servers import until
 from harness.site import CLIENT_PORTS, PATIENCE, Client, Load, Site, call
+from harness.zookeeper import four_letters
 
 
 def etcd(server, path, **body):
@@ -139,7 +139,7 @@ def test_a_server_that_has_lost_its_disk_does_not_count_and_a_wrong_forwarding_a
         site.follow("zookeeper", servers)
         refusal = site.migrate("fence", f"--server={servers[0].name}", f"--forward-to={site.target[0].host}:1", code=None)
         assert "no address in --forward-to accepts connections" in refusal
-        wiped, other = [each for each in servers if "Mode: follower" in zookeeper_status(each)]
+        wiped, other = [each for each in servers if "Mode: follower" in four_letters(f"{each.host}:2181", "srvr", PATIENCE)]
         site.fence([wiped, other])
         wiped.kill()
         with open(f"{wiped.directory}/version-2/currentEpoch", "w") as file:
@@ -147,12 +147,6 @@ def test_a_server_that_has_lost_its_disk_does_not_count_and_a_wrong_forwarding_a
         command = [*site.command("cutover", "--yes", "--timeout=10", "--accept=client-addresses")[:-1], f"--endpoint={site.target[0].host}:2383"]
         done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=PATIENCE)
         assert done.returncode == 1 and "has never synchronized" in done.stdout + done.stderr
-
-
-def zookeeper_status(server):
-    with socket.create_connection((server.host, 2181), PATIENCE) as connection:
-        connection.sendall(b"srvr")
-        return connection.makefile().read()
 
 
 def test_a_fence_outlasts_the_cutover_command_and_is_lifted_when_the_cutover_fails():

@@ -1,13 +1,11 @@
 """A member whose files are deleted while it runs says so, and can still give a backup."""
 
 import shutil
-import subprocess
 from pathlib import Path
 
 import pytest
-from harness import places
-from harness.servers import Cluster, until
-from test_store_repair import log, metric
+from harness.commands import synod
+from harness.servers import Cluster, log, metric, until
 
 
 @pytest.mark.parametrize("pattern", [None, "log/*", "store-*/data.mdb"])
@@ -24,5 +22,5 @@ def test_deletion_is_reported_and_the_data_can_be_saved(pattern, tmp_path):
             shutil.rmtree(member.directory, ignore_errors=True)
         until(30, lambda: metric(member, "synod_healthy_voters") == 0, "the member counts itself as healthy")
         assert "was deleted or moved" in log(member)
-        subprocess.run([places.synod(), "backup", tmp_path / "saved", f"--endpoint=http://{member.endpoint}"], check=True)
+        synod("backup", tmp_path / "saved", f"--endpoint=http://{member.endpoint}", code=0)
         assert b"the only copy" in (tmp_path / "saved").read_bytes()

@@ -75,5 +75,4 @@ def test_three_members_that_know_a_domain_form_a_cluster(tmp_path):
         # Who has data asks nobody any more.
         cluster.members[1].told[0] = "--discovery-srv=nowhere.example"
         cluster.members[1].stop()
-        cluster.members[1].start()
-        cluster.wait_ready()
+        cluster.start(cluster.members[1])

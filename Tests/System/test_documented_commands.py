@@ -8,11 +8,11 @@ with SYNOD_LONG_TESTS=1. To run one page, select it with `-k`.
 
 import re
 import shlex
-import subprocess
 from pathlib import Path
 
 import pytest
 from harness import places
+from harness.commands import synod
 from harness.options import IS_LONG
 
 # This only catches a command that hangs. Beside other tests, a long model check gets a small share of the CPU.
@@ -53,11 +53,7 @@ def test_the_commands_of_a_page_run_as_printed(page, tmp_path):
     shown = list(commands(page))
     assert shown, "a concept page without a command"
     for command, code, text in shown:
-        done = subprocess.run(
-            [places.synod(), *shlex.split(command)[1:]], cwd=tmp_path, stdin=subprocess.DEVNULL, capture_output=True,
-            text=True, timeout=LIMIT_SECONDS)
-        assert done.returncode == code, (
-            f"`{command}` ends with {done.returncode} and not {code}:\n{done.stdout[-2000:]}{done.stderr[-2000:]}")
+        done = synod(*shlex.split(command)[1:], cwd=tmp_path, timeout=LIMIT_SECONDS, code=code)
         assert done.stdout.strip(), f"`{command}` prints nothing"
         # As whole words: 7 states are not 6167.
         assert re.search(rf"(?<!\w){re.escape(text)}(?!\w)", done.stdout), (

@@ -6,19 +6,13 @@
 import gzip
 import json
 import shutil
-import signal
-import subprocess
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import pytest
-from harness import places
+from harness.commands import synod
 from harness.servers import Cluster, until
-
-
-def synod(*words: object) -> subprocess.CompletedProcess[bytes]:
-    return subprocess.run([places.synod(), *map(str, words)], capture_output=True, timeout=120)
 
 
 @pytest.fixture(scope="module")
@@ -36,13 +30,12 @@ def revision(cluster):
 def path(cluster, revision):
     """A good backup at that revision."""
     path = Path(cluster.directory, "nightly")
-    assert synod("backup", path, f"--endpoint={cluster.members[0].endpoint}").returncode == 0, "the backup failed"
+    synod("backup", path, f"--endpoint={cluster.members[0].endpoint}", timeout=120, code=0)
     return path
 
 
 def test_snapshot_status_verifies_a_backup(path: Path, revision: int) -> None:
-    done = synod("snapshot", "status", path, "-w", "json")
-    assert done.returncode == 0, f"{done}"
+    done = synod("snapshot", "status", path, "-w", "json", timeout=120, code=0)
     summary = json.loads(done.stdout)
     assert summary["revision"] == revision and summary["totalSize"] == path.stat().st_size, f"{summary}"
 
@@ -61,27 +54,25 @@ def test_snapshot_status_tells_damaged_files_from_foreign_ones(path: Path) -> No
             (changed(13), damaged), (changed(len(good) - 1), damaged), (good + b"x", damaged),
             (bytes(16) + bytes.fromhex("edda0ced") + bytes(8192), "is a damaged")):
         bad.write_bytes(content)
-        done = synod("snapshot", "status", bad)
-        assert done.returncode == 1 and words.encode() in done.stderr, f"{content[:20]!r}: {done}"
-    done = synod("snapshot", "status", path.with_name("absent"))
-    assert done.returncode == 1 and b"status: cannot open" in done.stderr, f"{done}"
+        done = synod("snapshot", "status", bad, timeout=120)
+        assert done.returncode == 1 and words in done.stderr, f"{content[:20]!r}: {done}"
+    done = synod("snapshot", "status", path.with_name("absent"), timeout=120)
+    assert done.returncode == 1 and "status: cannot open" in done.stderr, f"{done}"
 
 
 def test_a_backup_of_a_frozen_member_times_out(cluster: Cluster, path: Path) -> None:
     good, member = path.read_bytes(), cluster.members[0]
     # More commands than the backlog of the member's socket holds: some wait for data, the others to connect.
     count = 12
-    member.signal(signal.SIGSTOP)
-    try:
+    with member.suspended():
         until(10, lambda: "stopped" in Path(f"/proc/{member.process.pid}/status").read_text(), "the member still runs")
         start = time.monotonic()
         with ThreadPoolExecutor(count) as pool:
-            results = list(pool.map(lambda _: synod("backup", path, f"--data-dir={member.directory}"), range(count)))
+            results = list(pool.map(lambda _: synod("backup", path, f"--data-dir={member.directory}", timeout=120),
+                                    range(count)))
         assert time.monotonic() - start > 59, "the command gave up early"
-    finally:
-        member.signal(signal.SIGCONT)
     for done in results:
-        assert done.returncode == 1 and b"sent nothing for 60 s" in done.stderr and not done.stdout, f"{done}"
+        assert done.returncode == 1 and "sent nothing for 60 s" in done.stderr and not done.stdout, f"{done}"
     assert path.read_bytes() == good, "the good backup was overwritten"
     assert list(path.parent.glob("nightly*")) == [path], "a temporary file remains"
 
@@ -91,13 +82,12 @@ def test_a_member_that_never_joined_gives_no_backup(cluster: Cluster, path: Path
 
     def expect_refusal(source: str) -> None:
         for target in (path, "-"):
-            done = synod("backup", target, source, "--stale")
-            assert done.returncode == 1 and b"has not joined a cluster" in done.stderr and not done.stdout, f"{done}"
+            done = synod("backup", target, source, "--stale", timeout=120)
+            assert done.returncode == 1 and "has not joined a cluster" in done.stderr and not done.stdout, f"{done}"
         assert path.read_bytes() == good, "the good backup was overwritten"
         assert list(path.parent.glob("nightly*")) == [path], "a temporary file remains"
 
-    for each in cluster.members:
-        each.kill()
+    cluster.kill()
     shutil.rmtree(member.directory)
     member.start()
     until(30, lambda: member.gateway.get("/livez")[0] == 200, "the member does not accept connections")

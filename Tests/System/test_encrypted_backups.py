@@ -2,25 +2,23 @@
 
 import json
 import re
-import shutil
 import subprocess
 
 import pytest
 from harness.admin import admin, findings, run
+from harness.commands import synod
 from harness.four_apis import APIS, Writers
+from harness.report import need
 from harness.secured import Mix, Secured
-from harness.servers import until
+from harness.servers import metric, until
 from test_point_in_time import restore, wait_until_archived
-from test_scheduled_backups import synod
-from test_store_repair import metric
 
 TRIED = "synod_backup_verify_last_success_timestamp_seconds"
 
 
 @pytest.fixture
 def key(tmp_path):
-    if not shutil.which("age-keygen"):
-        pytest.skip("age is not installed")
+    need("age-keygen")
     for name in "key", "other":
         subprocess.run(["age-keygen", "-o", tmp_path / name], check=True, capture_output=True)
     (tmp_path / "public").write_text(re.search(r"age1\w+", (tmp_path / "key").read_text())[0])

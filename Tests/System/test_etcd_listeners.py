@@ -6,7 +6,7 @@ import subprocess
 import pytest
 from harness import http2
 from harness.secured import request
-from harness.servers import Cluster, free_port, program, until
+from harness.servers import Cluster, Unstarted, free_port, program, until
 
 RANGE = ("/etcdserverpb.KV/Range", http2.field(1, b"a"))
 
@@ -19,14 +19,9 @@ def serve(cluster):
     return member
 
 
-class Unprobed(Cluster):
-    def __enter__(self):
-        return self
-
-
 def test_http_urls_split_grpc_from_http():
     port = free_port()
-    with Unprobed("synod", flags=[f"--listen-client-http-urls=http://127.0.0.1:{port}"]) as cluster:
+    with Unstarted("synod", flags=[f"--listen-client-http-urls=http://127.0.0.1:{port}"]) as cluster:
         member = serve(cluster)
         assert request(port, "POST", "/v3/kv/put", {"key": "YQ=="})[0] == 200
         assert request(port, "GET", "/health")[0] == 200
@@ -44,7 +39,7 @@ def test_grpc_and_http_cannot_share_an_address(tmp_path):
 
 
 def test_the_gateway_can_be_turned_off():
-    with Unprobed("synod", flags=["--enable-grpc-gateway=false"]) as cluster:
+    with Unstarted("synod", flags=["--enable-grpc-gateway=false"]) as cluster:
         port = serve(cluster).client_port
         assert request(port, "POST", "/v3/kv/put", {"key": "YQ=="})[0] == 404
         for page in ("/health", "/version", "/metrics", "/synod/backup"):

@@ -3,7 +3,6 @@
 test_etcdctl_commands.py runs the commands of etcdctl over TLS. SYNOD_LONG_TESTS=1 uses more connections and handshakes.
 """
 
-import http.client
 import json
 import multiprocessing
 import os
@@ -22,16 +21,15 @@ from harness.certificates import Authority, OwnCertificate
 from harness.etcdctl import Ctl
 from harness.gateway import Gateway, GatewayError, encode
 from harness.handshakes import disturb
-from harness.servers import Cluster, Member, until
+from harness.report import need
+from harness.servers import Cluster, Member, Unstarted, until
+from harness.web import exchange
 
 CONNECTIONS, STREAMS = (1000, 300) if options.IS_LONG else (200, 100)
 
 
 def prepare(folder, name="authority"):
-    authority = Authority(folder, name)
-    for certificate in ("server", "client"):
-        authority.sign(certificate)
-    return authority
+    return Authority(folder, name, signs=["server", "client"])
 
 
 def gateway(member, context):
@@ -132,11 +130,8 @@ def test_the_name_in_a_certificate_is_a_user(authority, etcdctl):
         assert root("put", "a", "b") == "OK\n", "root is not known by its certificate"
         assert "permission denied" in root("--user", "ann:secret", "get", "a", fails=True), "ann is taken for root"
         assert "permission denied" in client("get", "a", fails=True), "a user that is none may read"
-        try:
+        with pytest.raises(GatewayError, match="user name is empty"):
             gateway(member, authority.context("root")).range("a")
-            raise AssertionError("a certificate counts over the gateway")
-        except GatewayError as error:
-            assert "user name is empty" in error.message, error.message
         root("auth", "disable")
 
 
@@ -145,18 +140,12 @@ def backup(authority, member, name, password):
     token = gateway(member, authority.context("client")).call(
         "/v3/auth/authenticate", {"name": name, "password": password})["token"]
     for headers, status in (({}, 400), ({"Authorization": token}, 200)):
-        connection = http.client.HTTPSConnection(
-            "127.0.0.1", member.client_port, context=authority.context("client"), timeout=10)
-        connection.request("GET", "/synod/backup", headers=headers)
-        answer = connection.getresponse()
-        content = answer.read()
-        assert answer.status == status, f"{headers}: {answer.status} {content[:100]}"
-        connection.close()
+        answer = exchange(member.client_port, "GET", "/synod/backup", None, headers, 10, authority.context("client"))
+        assert answer.status == status, f"{headers}: {answer.status} {answer.body[:100]}"
     path = authority.file("backup")
     with open(path, "wb") as file:
-        file.write(content)
-    done = run("restore", path, f"--data-dir={path}.data")
-    assert done.returncode == 0, done.stderr
+        file.write(answer.body)
+    run("restore", path, f"--data-dir={path}.data", code=0)
     command(authority, member, name, password)
 
 
@@ -190,19 +179,14 @@ def test_a_snapshot_has_the_users(authority, etcdctl):
         ctl("--user=ann:secret", "snapshot", "save", path + "2", fails=True)
         if options.SERVER == "synod":
             backup(authority, cluster.members[0], "root", "mighty")
-    restored = Cluster("etcd-3.5")
-    member = restored.members[0]
-    ctl = Ctl(etcdctl, "3.5", restored)
-    ctl("snapshot", "restore", path, f"--data-dir={member.directory}", f"--name={member.name}",
-        f"--initial-cluster={member.name}={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}")
-    member.start()
-    try:
+    with Unstarted("etcd-3.5") as restored:
+        member, ctl = restored.members[0], Ctl(etcdctl, "3.5", restored)
+        ctl("snapshot", "restore", path, *member.restore_flags)
+        member.start()
         until(20, lambda: "permission denied" in ctl("--user=ann:secret", "get", "b", fails=True), "ann may read all")
         assert ctl("--user=ann:secret", "get", "a/1") == "a/1\none\n", "ann may not read what is hers"
         ctl("get", "a/1", fails=True)
         ctl("--user=ann:wrong", "get", "a/1", fails=True)
-    finally:
-        restored.__exit__(None, None, None)
 
 
 def test_revoked_certificates_and_those_for_other_hosts_are_refused(authority):
@@ -239,9 +223,8 @@ def test_alpn_chooses_the_protocol(authority, member):
 
 def test_pages_are_the_same_over_http2(authority, member):
     """Pages and JSON are over HTTP/2 what they are over HTTP/1.1."""
-    if not shutil.which("curl"):
-        pytest.skip("curl is not on this machine")
-    identity = ["--cacert", authority.path, "--cert", authority.file("client.pem"), "--key", authority.file("client.key")]
+    need("curl")
+    identity = authority.client_flags("client")
 
     def ask(version, path, body=None):
         command = ["curl", "-sS", f"--http{version}", *identity, "--max-time", "20", "-w", "\n%{http_version} %{http_code}"]
@@ -271,14 +254,11 @@ def test_browsers_need_an_allowed_origin_and_host():
         for host, origin, status, allowed in (
                 (None, page, 200, page), (None, other, 403, None), (None, None, 200, None),
                 ("db.example", page, 200, page), ("db.example:2379", page, 200, page), ("evil.example", page, 421, None)):
-            connection = http.client.HTTPConnection("127.0.0.1", cluster.members[0].client_port, timeout=5)
             headers = {name: value for name, value in (("Host", host), ("Origin", origin)) if value}
-            connection.request("GET", "/version", headers=headers)
-            answer = connection.getresponse()
+            answer = exchange(cluster.members[0].client_port, "GET", "/version", headers=headers, timeout=5)
             assert answer.status == status, f"{host}, {origin}: {answer.status}, not {status}"
-            found = answer.getheader("Access-Control-Allow-Origin")
+            found = answer.headers["Access-Control-Allow-Origin"]
             assert status != 200 or found == allowed, f"{host}, {origin}: {found}, not {allowed}"
-            connection.close()
 
 
 def is_heard(port, context):

@@ -12,17 +12,18 @@ from unittest import mock
 import pytest
 from harness import places
 from harness.certificates import NAMES, Authority, OwnCertificate
+from harness.commands import synod
 from harness.etcdctl import save
 from harness.gateway import Gateway
-from harness.membership import QUIET, says, unstarted
-from harness.servers import Cluster, Member, free_port, until
+from harness.membership import QUIET, says
+from harness.servers import Cluster, Member, Unstarted, free_port, log, until
 
 READY = "ready to serve client requests"
 
 
 def test_a_member_is_ready_only_with_its_cluster():
     """The first of two answers questions, and is ready for nobody until the second is there."""
-    with unstarted(2) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+    with Unstarted("synod", 2, QUIET) as cluster, socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
         first, second = cluster.members
         first.flags = ["--log-format=json"]
         manager.bind(os.path.join(cluster.directory, "notify"))
@@ -31,7 +32,7 @@ def test_a_member_is_ready_only_with_its_cluster():
         until(30, lambda: first.gateway.get("/readyz")[0] == 503, "it does not say that it is not ready")
         with contextlib.suppress(BlockingIOError):
             pytest.fail(f"the service manager is told {manager.recv(100, socket.MSG_DONTWAIT)}")
-        assert READY not in Path(first.log).read_text(), "the log says that it is ready"
+        assert READY not in log(first), "the log says that it is ready"
         second.start()
         manager.settimeout(30)
         assert manager.recv(100) == b"READY=1" and first.gateway.get("/readyz")[0] == 200, "it is not ready for all"
@@ -42,9 +43,7 @@ def test_a_member_is_ready_only_with_its_cluster():
 
 def test_the_log_says_why_a_client_certificate_is_refused():
     with tempfile.TemporaryDirectory() as folder:
-        authority = Authority(folder)
-        for name in ("server", "client"):
-            authority.sign(name)
+        authority = Authority(folder, signs=["server", "client"])
         authority.sign("old", days=-1)
         authority.sign("web", names=NAMES + "\nextendedKeyUsage=serverAuth")
         Authority(folder, "stranger").sign("foreign")
@@ -68,16 +67,14 @@ def test_a_server_keeps_the_certificate_that_it_made():
         context.load_cert_chain(folder / "cert.pem", folder / "key.pem")
         assert (folder / "key.pem").stat().st_mode & 0o077 == 0, "others may read the key"
         member.stop()
-        member.start()
-        cluster.wait_ready()
+        cluster.start(member)
         Gateway("127.0.0.1", member.client_port, context=context).put("a", "b")
 
 
 def test_a_local_cluster_ends_if_a_member_cannot_listen():
     base = free_port()
     with tempfile.TemporaryDirectory() as folder, socket.create_server(("127.0.0.1", base + 10)):
-        done = subprocess.run([places.synod(), "cluster", f"--base-port={base}", "--", *QUIET], cwd=folder,
-                              capture_output=True, text=True, timeout=30)
+        done = synod("cluster", f"--base-port={base}", "--", *QUIET, cwd=folder, timeout=30)
     assert done.returncode == 1 and "s2 could not start" in done.stdout, str(done)
 
 
@@ -107,13 +104,12 @@ def test_a_member_joins_while_another_added_one_has_not_started():
         cluster.members.append(added)
         listed = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
         added.flags = [f"--initial-cluster={listed},={absent.peer_url}", "--initial-cluster-state=existing"]
-        added.start()
-        cluster.wait_ready()
+        cluster.start(added)
 
 
 def test_a_configuration_file_is_read_as_people_save_it():
     """A byte order mark, YAML's other words and numbers, capitals, and a key that stands twice."""
-    with unstarted(1) as cluster:
+    with Unstarted("synod", 1, QUIET) as cluster:
         member = cluster.members[0]
         path = Path(cluster.directory, "etcd.yml")
         path.write_text(
@@ -125,5 +121,4 @@ def test_a_configuration_file_is_read_as_people_save_it():
             f"initial-cluster-token: {cluster.directory}\n",
             encoding="utf-8")
         member.flags = [f"--config-file={path}"]
-        member.start()
-        cluster.wait_ready()
+        cluster.start(member)

@@ -4,15 +4,15 @@ import hashlib
 import json
 import os
 import re
-import subprocess
 import time
 
 import pytest
 from harness import options, peers, places
 from harness.certificates import Authority
+from harness.commands import killed_afterward, run_program
 from harness.etcdctl import Ctl
 from harness.report import Skip
-from harness.servers import Cluster
+from harness.servers import Cluster, until
 
 
 def lines_of(process, count, timeout=10):
@@ -32,9 +32,7 @@ def cluster(request, tmp_path_factory):
     peers.ensure()
     authority = None
     if request.param == "tls":
-        authority = Authority(str(tmp_path_factory.mktemp("authority")))
-        authority.sign("server")
-        authority.sign("client")
+        authority = Authority(str(tmp_path_factory.mktemp("authority")), signs=["server", "client"])
     with Cluster(options.SERVER, 3 if request.param == "three" else 1, encryption=authority) as cluster:
         yield cluster
 
@@ -73,8 +71,7 @@ def test_txn_takes_the_branch_that_its_comparisons_choose(ctl):
 
 
 def test_watch_prints_events_and_resumes_from_history(ctl):
-    watcher = ctl.start("watch", "--prefix", "w/", "--prev-kv")
-    try:
+    with killed_afterward(ctl.start("watch", "--prefix", "w/", "--prev-kv")) as watcher:
         time.sleep(0.5)
         ctl("put", "w/1", "first")
         seen = lines_of(watcher, 3)
@@ -82,17 +79,10 @@ def test_watch_prints_events_and_resumes_from_history(ctl):
         ctl("del", "w/1")
         seen = lines_of(watcher, 4)
         assert seen == ["DELETE", "w/1", "first", "w/1"], f"the deletion with what was there: {seen}"
-    finally:
-        watcher.kill()
-        watcher.wait()
     revision = json.loads(ctl("put", "w/2", "x", "-w", "json"))["header"]["revision"]
-    resumed = ctl.start("watch", "--prefix", "w/", f"--rev={revision - 2}")
-    try:
+    with killed_afterward(ctl.start("watch", "--prefix", "w/", f"--rev={revision - 2}")) as resumed:
         seen = lines_of(resumed, 8)
         assert seen == ["PUT", "w/1", "first", "DELETE", "w/1", "", "PUT", "w/2"], f"history: {seen}"
-    finally:
-        resumed.kill()
-        resumed.wait()
 
 
 def test_a_lease_is_granted_listed_renewed_revoked_and_expires(ctl):
@@ -110,24 +100,17 @@ def test_a_lease_is_granted_listed_renewed_revoked_and_expires(ctl):
     assert "requested lease not found" in ctl("put", "--lease=" + lease_id, "l/1", "x", fails=True), "put to it"
     short = re.match(r"lease (\w+) granted", ctl("lease", "grant", "2")).group(1)
     ctl("put", "--lease=" + short, "l/2", "x")
-    deadline = time.monotonic() + 10
-    while ctl("get", "l/2") != "":
-        assert time.monotonic() < deadline, "a lease of 2 s has not ended its key after 10 s"
-        time.sleep(0.2)
+    until(10, lambda: ctl("get", "l/2") == "", "a lease of 2 s has not ended its key")
     assert "already expired" in ctl("lease", "timetolive", short), "the ended lease"
 
 
 def test_keep_alive_keeps_a_lease(ctl):
     lease_id = re.match(r"lease (\w+) granted", ctl("lease", "grant", "2")).group(1)
     ctl("put", "--lease=" + lease_id, "l/3", "x")
-    keeper = ctl.start("lease", "keep-alive", lease_id)
-    try:
+    with killed_afterward(ctl.start("lease", "keep-alive", lease_id)) as keeper:
         assert lines_of(keeper, 1) == [f"lease {lease_id} keepalived with TTL(2)"], "the first renewal"
         time.sleep(4)
         assert ctl("get", "l/3") == "l/3\nx\n", "renewed past its time"
-    finally:
-        keeper.kill()
-        keeper.wait()
     ctl("lease", "revoke", lease_id)
 
 
@@ -164,8 +147,7 @@ def test_endpoint_status_and_hashkv_cover_the_cluster(ctl):
 
 
 def test_every_endpoint_is_healthy(ctl):
-    done = subprocess.run(
-        ctl.command("endpoint", "health"), capture_output=True, text=True, timeout=30, env=ctl.environment)
+    done = run_program(*ctl.command("endpoint", "health"), timeout=30, env=ctl.environment)
     text = done.stdout + done.stderr
     assert done.returncode == 0 and text.count("is healthy") == len(ctl.cluster.members), text
 
@@ -201,9 +183,7 @@ def restored(ctl, path):
         cluster = Cluster(kind)
     except Skip as reason:
         return reason
-    member = cluster.members[0]
-    ctl("snapshot", "restore", path, f"--data-dir={member.directory}", f"--name={member.name}",
-        f"--initial-cluster={member.name}={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}")
+    ctl("snapshot", "restore", path, *cluster.members[0].restore_flags)
     with cluster:
         listing = ("get", "", "--prefix", "-w", "json")
         here, there = (json.loads(each(*listing))["kvs"] for each in (ctl, Ctl(ctl.path, ctl.version, cluster)))
@@ -236,8 +216,7 @@ def test_move_leader_transfers_the_leadership(ctl):
 
 def test_lock_and_elect_admit_one_holder(ctl):
     assert ctl("lock", "mutex", "echo", "held") == "held\n", "a command under a lock"
-    holder = ctl.start("lock", "mutex")
-    try:
+    with killed_afterward(ctl.start("lock", "mutex")) as holder:
         assert lines_of(holder, 1)[0].startswith("mutex/"), "the lock is held"
         waiter = ctl.start("lock", "mutex")
         time.sleep(0.5)
@@ -247,8 +226,6 @@ def test_lock_and_elect_admit_one_holder(ctl):
         assert lines_of(waiter, 1)[0].startswith("mutex/"), "and gets it"
         waiter.terminate()
         waiter.wait(10)
-    finally:
-        holder.kill()
     leader = ctl.start("elect", "office", "alice")
     try:
         first = lines_of(leader, 2)

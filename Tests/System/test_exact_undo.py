@@ -10,8 +10,8 @@ from harness.console import Routes, b64, with_console
 from harness.four_apis import APIS, client
 from harness.gateway import encode
 from harness.secured import Mix, Secured
+from harness.servers import metric
 from harness.session import ANYONE, Session
-from test_store_repair import metric
 
 
 def revision_of(member):

@@ -17,6 +17,7 @@ import time
 import pytest
 from harness import explorers, places, servers
 from harness.browser import Browser
+from harness.commands import synod
 from harness.group_casts import python_package
 from harness.options import IS_LONG
 from harness.swift_flags import FAST_BUILD
@@ -134,11 +135,7 @@ class Terminals:
 def view(terminals, *options):
     """The run as its processes have written it down. Fails where a cut is not consistent."""
     files = [f"{name}.events" for name in terminals.names]
-    done = subprocess.run(
-        [places.synod(), "lab", "view", *files, *options], cwd=terminals.directory, capture_output=True, text=True,
-        timeout=60)
-    assert done.returncode == 0, done.stdout[-1000:] + done.stderr
-    return done.stdout
+    return synod("lab", "view", *files, *options, cwd=terminals.directory, code=0).stdout
 
 
 def look(terminals, count):

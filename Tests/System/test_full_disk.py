@@ -66,17 +66,10 @@ def while_full(cluster, count):
         status = gateway.get("/health")
         assert status[0] == 503 or "false" in status[1], f"/health says {status}"
     gateway = cluster.members[0].gateway
-    for body in ({"success": [{"request_put": {"key": "eA==", "value": "eA=="}}]},):
-        try:
-            gateway.call("/v3/kv/txn", body)
-            raise AssertionError("a transaction with a put was taken")
-        except GatewayError as error:
-            assert error.message == FULL, str(error)
-    try:
-        gateway.call("/v3/lease/grant", {"TTL": 60})
-        raise AssertionError("a lease was granted")
-    except GatewayError as error:
-        assert error.message == FULL, str(error)
+    put = {"request_put": {"key": "eA==", "value": "eA=="}}
+    for path, body in ("/v3/kv/txn", {"success": [put]}), ("/v3/lease/grant", {"TTL": 60}):
+        with pytest.raises(GatewayError, match=f": {FULL}$"):
+            gateway.call(path, body)
     alarms = gateway.call("/v3/maintenance/alarm", {"action": "GET"}).get("alarms", [])
     assert alarms and all(alarm["alarm"] == "NOSPACE" for alarm in alarms), f"alarms: {alarms}"
 
@@ -129,9 +122,7 @@ def test_a_full_disk_refuses_puts_serves_the_rest_and_can_be_emptied(is_shared):
             count = fill(member.gateway, 20_000)
             while_full(cluster, count)
             # The server must also start again from a disk that is full.
-            assert member.stop() == 0, "exit code on a full disk"
-            member.start()
-            cluster.wait_ready()
+            cluster.restart(member)
             assert int(member.gateway.range("fill/", successor("fill/"), count_only=True)["count"]) == count, (
                 "after a restart")
             if is_shared:

@@ -3,19 +3,19 @@
 import os
 import re
 import shutil
-import subprocess
 import tempfile
 import time
 import urllib.request
 from contextlib import ExitStack
 
 from harness import places, servers
+from harness.commands import synod
 from harness.group_casts import python_package
 from harness.terminal import Terminal
 
 
 def go_on(*words):
-    done = subprocess.run([places.synod(), "group", "go-on", *words], capture_output=True, text=True, timeout=60)
+    done = synod("group", "go-on", *words)
     return done.returncode, done.stdout + done.stderr
 
 

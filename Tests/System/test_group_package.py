@@ -1,11 +1,11 @@
 """The Python package: coroutines as handlers, errors, cancellation, TLS, large snapshots and state directories."""
 
 import os
-import subprocess
 
 import pytest
 from harness import places
 from harness.certificates import Authority
+from harness.commands import run_program
 from harness.group_replicas import Replicas
 from harness.servers import free_port
 
@@ -77,11 +77,8 @@ class Members(AsyncExitStack):
 def run(tmp_path):
     def run_main(source):
         seeds = [f"127.0.0.1:{free_port()}" for _ in range(3)]
-        done = subprocess.run(
-            [replicas.python, "-c", f"SEEDS = {seeds}\n{PRELUDE}\n{source}\nasyncio.run(main())"], cwd=tmp_path, text=True,
-            capture_output=True, timeout=280, env={**os.environ, "SYNOD_BINARY": places.synod()})
-        assert done.returncode == 0, done.stdout + done.stderr
-        return done
+        return run_program(replicas.python, "-c", f"SEEDS = {seeds}\n{PRELUDE}\n{source}\nasyncio.run(main())", cwd=tmp_path,
+                           timeout=280, env={**os.environ, "SYNOD_BINARY": places.synod()}, code=0)
 
     with Replicas(tmp_path) as replicas:
         yield run_main

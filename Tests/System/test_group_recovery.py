@@ -139,9 +139,7 @@ def use_counter(machines, member, history, is_over):
 
 @pytest.mark.parametrize("machines", [("counter.py", "count:", 210)], indirect=True)
 def test_the_counter_is_linearizable_and_loses_nothing(machines, tmp_path):
-    authority = Authority(str(tmp_path), "ca")
-    for name in NAMES:
-        authority.sign(name)
+    Authority(str(tmp_path), "ca", signs=NAMES)
     machines.start_all()
     history, is_over = [], threading.Event()
     clients = [threading.Thread(target=use_counter, args=(machines, member, history, is_over), daemon=True) for member in range(3)]

@@ -395,8 +395,7 @@ def responds(address, context, host):
 
 
 def test_tls_protects_the_peers_and_every_api(release, tmp_path):
-    authority = Authority(str(tmp_path))
-    authority.sign("alice")
+    authority = Authority(str(tmp_path), signs=["alice"])
     release.context = authority.context("alice")
     release.context.check_hostname = False
     enabled = {"enabled": True}

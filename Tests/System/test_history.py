@@ -3,7 +3,6 @@
 import datetime
 import json
 import os
-import shutil
 import signal
 import socket
 import threading
@@ -17,7 +16,7 @@ from harness.consul import Client
 from harness.four_apis import APIS, Writers, client
 from harness.gateway import encode, successor
 from harness.secured import CONSUL_TOKEN, SUPERUSER, Mix, Secured
-from harness.servers import until
+from harness.servers import log, until, wipe
 from harness.session import ANYONE, Session
 
 TREE_SIZE = int(os.environ.get("SYNOD_TEST_TREE_SIZE", "300"))
@@ -39,8 +38,7 @@ def cluster():
 
 @pytest.mark.parametrize("api", APIS)
 def test_history_names_who_deleted_a_tree_under_load_and_undo_brings_it_back(cluster, api):
-    leader = cluster.leader()
-    follower = next(each for each in cluster.members if each is not leader)
+    leader, follower, *_ = cluster.roles()
     user, values = client(api, leader, "ann" if api == "chubby" else ""), {f"k{n}": f"value {n}" for n in range(TREE_SIZE)}
     tree = f"{api}-tree"
     prefix = f"{user.root}{tree}/"
@@ -108,16 +106,14 @@ def test_watchers_and_chubby_caches_see_an_undo(cluster):
 
 def test_the_history_survives_a_defragmentation_a_restart_and_a_lost_disk():
     with Secured(Mix(), size=3, flags=["--snapshot-count=20", "--snapshot-catchup-entries=5"]) as server:
-        leader = server.leader()
-        member = next(each for each in server.members if each is not leader)
+        leader, member, *_ = server.roles()
         with Writers(leader) as load:
             admin(member, "defrag", member.name)
             member.kill()
             member.start()
             server.wait_ready(members=[member])
             assert admin(member, "history", "load/key")["completeAfterRevision"] == 1
-            member.kill()
-            shutil.rmtree(member.directory)
+            wipe(member)
             member.start()
             server.wait_ready(members=[member])
         assert not load.errors
@@ -211,8 +207,7 @@ def test_the_audit_log_continues_in_the_middle_of_a_revision_after_each_crash(tm
             text = path.read_text()
             if lost:
                 path.write_text(text[: text.rindex("\n", 0, text.rindex(f'"{keys[-lost]}"')) + 1 + torn_bytes])
-            member.start()
-            server.wait_ready()
+            server.start(member)
             until(10, lambda: keys[-1] in audited_keys(path), "the revision is not completed")
         member.gateway.put("last", "")
         until(10, lambda: "last" in audited_keys(path), "the change is not logged")
@@ -229,13 +224,10 @@ def test_a_new_audit_file_continues_where_the_previous_one_has_ended(tmp_path):
         path.rename(rotated)
         # This change is in the store and in no file, as after a crash.
         flags, server.flags = server.flags, []
-        member.start()
-        server.wait_ready()
+        server.start(member)
         member.gateway.put("missed", "")
-        assert member.stop() == 0
         server.flags = flags
-        member.start()
-        server.wait_ready()
+        server.restart(member)
         member.gateway.put("last", "")
         until(10, lambda: "last" in audited_keys(path), "the change is not logged")
         assert audited_keys(rotated, path) == ["logged", "missed", "last"]
@@ -254,9 +246,8 @@ def test_an_audit_file_that_is_ahead_of_a_new_data_directory_gets_its_changes(tm
         assert member.stop() == 0
         position = Path(member.directory) / "audit-position"
         position.write_text("junk" * 100)
-        member.start()
-        server.wait_ready()
-        assert "its position is lost" in Path(member.log).read_text()
+        server.start(member)
+        assert "its position is lost" in log(member)
         assert json.loads(position.read_text())["revision"] >= 4
 
 
@@ -278,18 +269,16 @@ def test_an_undo_says_what_the_history_no_longer_has():
 
         member.stop()
         server.flags = ["--history-retention=0"]
-        member.start()
-        server.wait_ready()
+        server.start(member)
         consul.put("a", "key", "")
         report = admin(member, "history", "a/key")
         assert report["changes"] == [] and "records no history" in report["notes"][0]
-        assert "audit" not in Path(member.log).read_text().rsplit("starting", 1)[1]
+        assert "audit" not in log(member).rsplit("starting", 1)[1]
 
 
 def test_top_adds_up_the_requests_of_all_members_and_survives_a_frozen_one():
     with Secured(Mix(), size=3) as server:
-        leader = server.leader()
-        asked, frozen = (each for each in server.members if each is not leader)
+        leader, asked, frozen = server.roles()
         with Writers(leader) as load:
             frozen.signal(signal.SIGSTOP)
             began = time.monotonic()

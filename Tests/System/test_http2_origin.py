@@ -1,19 +1,15 @@
 """A plain request over HTTP/2 has the same identity and permissions as one over HTTP/1.1."""
 
 import json
-import subprocess
 
 from harness.admin import admin
 from harness.cells import Cell
 from harness.certificates import Authority
+from harness.commands import curl
 from harness.gateway import encode
 from harness.servers import Cluster, free_port
 
 HTTP2 = "--http2-prior-knowledge"
-
-
-def curl(*words):
-    return subprocess.run(["curl", "-sS", "--noproxy", "*", *words], capture_output=True, text=True, timeout=60).stdout
 
 
 def test_an_anonymous_client_is_not_a_local_administrator():
@@ -21,10 +17,7 @@ def test_an_anonymous_client_is_not_a_local_administrator():
     with Cluster("synod", 1, flags=flags) as cluster:
         url = f"http://127.0.0.1:{cluster.members[0].client_port}/v3/maintenance/defragment"
         for version in ("--http1.1", "--http2-prior-knowledge"):
-            done = subprocess.run(
-                ["curl", "-sS", "--noproxy", "*", version, "-d", "{}", url], capture_output=True, text=True, timeout=30
-            )
-            assert "requires an administrator" in done.stdout, done
+            assert "requires an administrator" in curl(version, "-d", "{}", url)
 
 
 def test_the_history_the_audit_log_and_rate_limits_see_the_address(tmp_path):
@@ -45,11 +38,10 @@ def test_the_history_the_audit_log_and_rate_limits_see_the_address(tmp_path):
 
 
 def test_chubby_sees_the_certificate_and_the_address(tmp_path):
-    authority = Authority(str(tmp_path))
-    server, anna = authority.sign("server"), authority.sign("anna")
-    with Cell(1, f"--chubby-cert-file={server[0]}", f"--chubby-key-file={server[1]}", f"--chubby-ca-file={authority.path}") as cell:
+    authority = Authority(str(tmp_path), signs=["server", "anna"])
+    with Cell(1, *authority.listener_flags("chubby")) as cell:
         cell.master()
-        words = ["--http2", "-w", "%{http_version}", "--cacert", authority.path, "--cert", anna[0], "--key", anna[1], "-d", "x"]
+        words = ["--http2", "-w", "%{http_version}", *authority.client_flags("anna"), "-d", "x"]
         url = f"https://{cell.cell_endpoints}/v1/write/ls/local/file"
         assert curl(*words, url).endswith("}\n2")
         assert 'certificate is for \\"anna\\"' in curl(*words, url + "?principal=bob")

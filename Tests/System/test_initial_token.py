@@ -9,11 +9,9 @@ from harness.servers import until
 
 def restart(server, secret):
     member = server.members[0]
-    assert member.stop() == 0
     member.flags = [each for each in member.flags if not each.startswith("--consul-acl-token")]
     member.flags.append(f"--consul-acl-token={secret}")
-    member.start()
-    server.wait_ready()
+    server.restart(member)
 
 
 def is_valid(server, secret):

@@ -10,7 +10,8 @@ from pathlib import Path
 
 import pytest
 from harness import places
-from harness.servers import Cluster
+from harness.commands import run_program
+from harness.servers import Cluster, log
 from harness.swift_flags import FAST_BUILD
 
 # RHEL 9 has this version, and Ubuntu 22.04 the next.
@@ -20,9 +21,7 @@ pytestmark = pytest.mark.release
 
 
 def run(*command, **variables):
-    done = subprocess.run(list(map(str, command)), env={**os.environ, **variables}, capture_output=True, text=True, timeout=300)
-    assert done.returncode == 0, done
-    return done.stdout
+    return run_program(*map(str, command), env={**os.environ, **variables}, timeout=300, code=0).stdout
 
 
 def package(folder, revision):
@@ -73,14 +72,13 @@ def test_only_a_release_is_packaged_and_measured(tmp_path):
     if not os.path.exists(binary):
         pytest.skip("there is no development build: run make build")
     for command in ["scripts/package", binary, tmp_path], [sys.executable, "Benchmarks/bench.py"]:
-        done = subprocess.run(command, cwd=places.ROOT, env={**os.environ, "SYNOD_BINARY": binary}, capture_output=True,
-                              text=True, timeout=120)
+        done = run_program(*command, cwd=places.ROOT, env={**os.environ, "SYNOD_BINARY": binary}, timeout=120)
         assert done.returncode == 1 and "not optimized" in done.stderr and "make release" in done.stderr, done
     for program, is_quick in (binary, True), (places.synod(), False):
         cluster = Cluster("synod")
         cluster.members[0].binary = program
         with cluster:
-            assert ("make release" in Path(cluster.members[0].log).read_text()) == is_quick, f"the log of {program} is wrong"
+            assert ("make release" in log(cluster.members[0])) == is_quick, f"the log of {program} is wrong"
 
 
 def test_the_debian_package(tmp_path, files):
@@ -111,9 +109,7 @@ def test_the_debian_package(tmp_path, files):
     with cluster:
         revision = member.gateway.put("kept", "1")
         run(*dpkg, "--install", package(tmp_path, 2)[1])
-        assert member.stop() == 0, "it does not stop in order"
-        member.start()
-        cluster.wait_ready()
+        cluster.restart(member)
         assert member.gateway.put("next", "1") == revision + 1, "its data are gone"
     assert settings.read_text() == "SYNOD_NAME=mine\n" and (root / "usr/local/bin/etcd").exists(), (
         "the upgrade undoes settings")

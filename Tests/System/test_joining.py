@@ -2,22 +2,14 @@
 
 import shutil
 import signal
-import subprocess
 
 import pytest
 
-from harness import places
 from harness.certificates import Authority
-from harness.servers import Cluster, Member, free_port, until
+from harness.commands import synod
+from harness.servers import Cluster, Member, Unstarted, free_port, log, until, wipe
 
 PATIENCE = 90
-
-
-class Unstarted(Cluster):
-    """The test starts the members itself."""
-
-    def __enter__(self):
-        return self
 
 
 def address(member):
@@ -33,11 +25,6 @@ def start(member, listed, *flags):
 def new(cluster, name=None):
     cluster.members.append(Member(cluster, len(cluster.members), name))
     return cluster.members[-1]
-
-
-def log(member):
-    with open(member.log, errors="replace") as file:
-        return file.read()
 
 
 def wait_for_log(member, text):
@@ -61,14 +48,8 @@ def has_key(member):
     until(PATIENCE, lambda: member.gateway.range("key").get("kvs"), f"{member.name} lacks the key")
 
 
-def wipe(member):
-    member.kill()
-    shutil.rmtree(member.directory)
-
-
 def leave(member):
-    return subprocess.run(
-        [places.synod(), "leave", "--data-dir", member.directory], capture_output=True, text=True, timeout=PATIENCE)
+    return synod("leave", "--data-dir", member.directory, timeout=PATIENCE)
 
 
 def make_leave(member):
@@ -190,8 +171,7 @@ def test_joining_needs_a_peer_certificate(tmp_path):
 
 def test_members_leave_until_one_is_left():
     with Cluster("synod", 3) as cluster:
-        leader = cluster.leader(PATIENCE)
-        last, other = (member for member in cluster.members if member is not leader)
+        leader, last, other = cluster.roles(PATIENCE)
         put(leader)
         other.kill()
         wait_for_voters([leader], 2)
@@ -220,7 +200,7 @@ def test_members_leave_until_one_is_left():
     (["--join=a:port"], "expected HOST, HOST:PORT or a peer URL"),
 ])
 def test_contradictory_flags_are_refused(tmp_path, flags, message):
-    result = subprocess.run([places.synod(), "serve", *flags], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE)
+    result = synod("serve", *flags, cwd=tmp_path, timeout=PATIENCE)
     assert result.returncode != 0 and message in result.stderr
 
 

@@ -13,6 +13,7 @@ from pathlib import Path
 import pytest
 from generator import command as generator
 from harness import places
+from harness.commands import killed_afterward
 from harness.servers import Cluster
 
 BENCHMARKS = Path(places.ROOT) / "Benchmarks"
@@ -30,14 +31,9 @@ def member():
         yield cluster.members[0]
 
 
-@contextlib.contextmanager
 def workload(port, flags):
     command = [generator.GENERATOR, "kubernetes", "--port", str(port), *SMALL.split(), *flags.split()]
-    with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
+    return killed_afterward(subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True))
 
 
 @contextlib.contextmanager

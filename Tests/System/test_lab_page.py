@@ -4,13 +4,13 @@ steps by key, plays, and follows a click.
 SYNOD_TEST_SCREENSHOTS names a folder for pictures of the pages.
 """
 
+import contextlib
 import os
-import shutil
-import subprocess
 
 import pytest
-from harness import places
 from harness.browser import SCREENS, Browser
+from harness.commands import synod
+from harness.report import need
 
 SCREENSHOTS = os.environ.get("SYNOD_TEST_SCREENSHOTS")
 # What is shown, and the event at which it is photographed for docs/guides/lab.md.
@@ -31,11 +31,8 @@ BROKEN = {"broken": "the sum is wrong", "overtaken": "causal order broken"}
 
 @pytest.fixture(scope="module")
 def browser():
-    if not shutil.which("chromium"):
-        pytest.skip("chromium is not on this machine")
-    opened = Browser(shutil.which("chromium"))
-    yield opened
-    opened.close()
+    with contextlib.closing(Browser(need("chromium"))) as opened:
+        yield opened
 
 
 @pytest.fixture(scope="module")
@@ -48,10 +45,7 @@ def write(name, arguments, folder):
     page = os.path.join(folder, f"{name}.html")
     if os.path.exists(page):
         return page
-    done = subprocess.run(
-        [places.synod(), "lab", "run", *arguments, "--format", "html", "--out", page], stdin=subprocess.DEVNULL,
-        capture_output=True, text=True, timeout=60)
-    assert done.returncode == (1 if name in BROKEN else 0), done.stdout + done.stderr
+    synod("lab", "run", *arguments, "--format", "html", "--out", page, code=1 if name in BROKEN else 0)
     return page
 
 

@@ -1,5 +1,6 @@
 """The solver's page, the exercise sheets, the static site and the geometry of the diagrams, in Chromium."""
 
+import contextlib
 import json
 import os
 import random
@@ -12,7 +13,9 @@ from urllib.parse import unquote
 import pytest
 from harness import places
 from harness.browser import SCREENS, Browser
+from harness.commands import synod
 from harness.lab_server import Lab
+from harness.report import need
 
 CONCEPTS = Path(places.ROOT, "docs", "concepts")
 IS_LONG = "SYNOD_LONG_TESTS" in os.environ
@@ -58,8 +61,7 @@ OBSCURED = """svg => {
 
 
 def lab(*words, text="", code=0):
-    done = subprocess.run([places.synod(), "lab", *words], input=text, capture_output=True, text=True, timeout=300)
-    assert done.returncode == code, done.stderr
+    done = synod("lab", *words, input=text, timeout=300, code=code)
     return done.stdout + done.stderr
 
 
@@ -75,11 +77,8 @@ def site(tmp_path_factory):
 
 @pytest.fixture(scope="module")
 def browser():
-    if not shutil.which("chromium"):
-        pytest.skip("chromium is not installed")
-    page = Browser(shutil.which("chromium"))
-    yield page
-    page.close()
+    with contextlib.closing(Browser(need("chromium"))) as opened:
+        yield opened
 
 
 @pytest.fixture(scope="module")

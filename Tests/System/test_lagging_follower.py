@@ -2,8 +2,8 @@
 
 import signal
 
-from harness.servers import Cluster, until
-from test_store_repair import FLUSHES, log, metric
+from harness.servers import Cluster, log, metric, until
+from test_store_repair import FLUSHES
 
 VALUE = "v" * 1_000_000
 FLAGS = ["--snapshot-count=5", "--snapshot-catchup-entries=2", "--election-timeout=3000", "--max-follower-log-bytes=60000000"]
@@ -28,8 +28,7 @@ def needs_checkpoint(leader, follower, puts):
 
 def test_frozen_follower():
     with Cluster("synod", 3, FLAGS) as cluster:
-        leader = cluster.leader()
-        follower = next(member for member in cluster.members if member is not leader)
+        leader, follower, *_ = cluster.roles()
         for number in range(275):
             leader.gateway.put(f"fill/{number}", VALUE, timeout=60)
             # It must not need a checkpoint before the store is large.

@@ -1,8 +1,8 @@
 """A store of 1 GiB or more starts without being read. Damage from the time of the stop must still never be served."""
 
 from harness.gateway import decode
-from harness.servers import Cluster, until
-from test_store_repair import GOOD, balance, change_balance, data_file, log, wait_for_balance
+from harness.servers import Cluster, log, until
+from test_store_repair import GOOD, balance, change_balance, data_file, wait_for_balance
 
 MEBIBYTES = 1_100
 

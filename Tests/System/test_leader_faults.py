@@ -83,8 +83,7 @@ def test_nothing_acknowledged_is_lost_while_leaders_are_killed(cluster):
 
 def test_a_process_that_was_away_for_long_comes_back(cluster):
     """Keeps a process away for more entries than the log holds."""
-    leader = cluster.leader()
-    away = next(member for member in cluster.members if member is not leader)
+    leader, away, *_ = cluster.roles()
     with Load(cluster, WRITERS, f"{options.seed()}/absence") as load:
         away.kill()
         load.wait_for(SNAPSHOT_COUNT * 4, 120)

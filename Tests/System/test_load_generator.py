@@ -6,7 +6,6 @@ what no server should.
 
 import json
 import os
-import subprocess
 import sys
 import tempfile
 
@@ -14,6 +13,7 @@ import pytest
 from generator import etcd_server, scripted_http2, scripted_sessions, znodes
 from generator.command import build, refused
 from harness import options, places, zookeeper
+from harness.commands import run_program
 from harness.servers import KINDS, Cluster, program
 
 pytestmark = pytest.mark.release
@@ -91,8 +91,7 @@ def test_two_builds_are_measured_in_turns():
 
 
 def benchmark(script, *words):
-    return subprocess.run(
-        [sys.executable, os.path.join(places.ROOT, "Benchmarks", script), *words], capture_output=True, text=True, timeout=600)
+    return run_program(sys.executable, os.path.join(places.ROOT, "Benchmarks", script), *words, timeout=600)
 
 
 def test_a_loss_against_an_earlier_build_is_marked_by_its_interval():

@@ -9,12 +9,12 @@ from harness.cells import Cell
 from harness.consul import Agents
 from harness.servers import free_port
 from harness.terminal import Terminal
-from test_lost_quorum import hold_consul_lock, roles, wait_for_consul_lock
+from test_lost_quorum import hold_consul_lock, wait_for_consul_lock
 
 
 def test_a_confirmed_consul_renewal_counts_for_twice_the_ttl():
     with Agents(3) as cluster:
-        leader, follower, _ = roles(cluster)
+        leader, follower, _ = cluster.roles(60)
         holder, _ = hold_consul_lock(cluster.of(follower), "renewed", TTL="10s", Checks=[])
         rival = wait_for_consul_lock(cluster.of(leader), "renewed")
         # Without the renewal, the session would end this much too early.

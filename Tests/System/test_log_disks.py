@@ -7,11 +7,10 @@ program; it prints what it is asked. Takes root and bindfs.
 import os
 import shutil
 import subprocess
-import time
 
 import pytest
 from harness import places
-from harness.servers import Cluster
+from harness.servers import Cluster, until
 
 PUTS = 20
 
@@ -30,10 +29,7 @@ class Mount:
         with open(self.said, "wb") as said:
             self.process = subprocess.Popen(
                 ["bindfs", "-d", "-o", "direct_io", self.files, self.path], stdin=subprocess.DEVNULL, stdout=said, stderr=said)
-        deadline = time.monotonic() + 10
-        while not os.path.ismount(self.path):
-            assert self.process.poll() is None and time.monotonic() < deadline, "bindfs mounts nothing"
-            time.sleep(0.02)
+        until(10, lambda: os.path.ismount(self.path), "bindfs mounts nothing")
         return self
 
     @property

@@ -3,7 +3,6 @@
 import concurrent.futures
 import contextlib
 import ctypes
-import http.client
 import json
 import signal
 import socket
@@ -19,6 +18,7 @@ from harness.limited import metric
 from harness.peer_filter import PeerFilter
 from harness.servers import free_port, until
 from harness.session import ANYONE, Closed, Connection, Session, Silent
+from harness.web import send
 from test_joining import make_leave
 
 EPHEMERAL = 1
@@ -60,12 +60,6 @@ def node_is_healthy(cluster, member):
     return status == 200 and [check["Status"] for check in checks] == ["passing"]
 
 
-def roles(cluster):
-    """The leader, and then the followers."""
-    leader = cluster.leader(60)
-    return [leader, *(member for member in cluster.members if member is not leader)]
-
-
 def time_when(condition):
     until(60, condition, "the rival does not get the lock")
     return time.monotonic()
@@ -84,8 +78,7 @@ class ZnodeLock:
         assert self.session["timeout"] == self.seconds * 1000, "the session has expired"
 
     def ask(self, name, *values):
-        self.connection.write(self.connection.request(name, values)[1])
-        succeeded = self.connection.receive().error == 0
+        succeeded = self.connection.ask(name, *values).error == 0
         self.last_response = time.monotonic()
         return succeeded
 
@@ -105,9 +98,8 @@ class ZnodeLock:
 
 
 def open_stream(member, path, body, requires_leader=False):
-    link = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=40)
-    link.request("POST", path, json.dumps(body), {"Grpc-Metadata-Hasleader": "true"} if requires_leader else {})
-    return link
+    headers = {"Grpc-Metadata-Hasleader": "true"} if requires_leader else {}
+    return send(member.client_port, "POST", path, json.dumps(body), headers, timeout=40)
 
 
 def hold_consul_lock(client, key, **session):
@@ -128,7 +120,7 @@ def ask_and_time(client, path):
 
 @pytest.mark.parametrize("fault", ["follower", "leader", "unheard"])
 def test_holders_are_told_before_their_locks_pass_on(cluster, pool, fault):
-    leader, follower, other = roles(cluster)
+    leader, follower, other = cluster.roles(60)
     victim = leader if fault == "leader" else follower
     consul = cluster.of(victim)
 
@@ -181,7 +173,7 @@ def test_queries_that_are_reading_fail_when_the_loss_is_noticed(pool):
     cluster = Agents(3, "--election-timeout=5000")
     with contextlib.closing(PeerFilter(cluster)) as network, cluster:
         cluster.wait_ready()
-        follower = roles(cluster)[1]
+        follower = cluster.roles(60)[1]
         consul = cluster.of(follower)
         until(60, lambda: node_is_healthy(cluster, follower), "the node is not healthy")
         _, query = hold_consul_lock(consul, "reading")
@@ -198,7 +190,7 @@ def test_queries_that_are_reading_fail_when_the_loss_is_noticed(pool):
 def test_a_member_that_has_left_ends_its_blocking_queries(pool):
     with Agents(3) as cluster:
         cluster.wait_ready()
-        leader, follower, _ = roles(cluster)
+        leader, follower, _ = cluster.roles(60)
         until(60, lambda: node_is_healthy(cluster, follower), "the node is not healthy")
         _, query = hold_consul_lock(cluster.of(follower), "left", LockDelay="5s")
         rival = wait_for_consul_lock(cluster.of(leader), "left")
@@ -210,7 +202,7 @@ def test_a_member_that_has_left_ends_its_blocking_queries(pool):
 
 
 def test_a_holder_whose_pings_do_not_arrive_gets_no_watch_event(cluster):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     writer, holder = ZnodeLock(leader, "/watched", 40), ZnodeLock(follower, "/silent", 12)
     assert holder.acquire() and holder.ask("addWatch", writer.path, 0)
     with pytest.raises(Silent):
@@ -234,7 +226,7 @@ def losing_input(connection):
 
 
 def test_a_lost_watch_event_is_not_retransmitted_to_a_silent_holder(cluster):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     writer, holder = ZnodeLock(leader, "/changed", 40), ZnodeLock(follower, "/cut-off", 12)
     assert holder.acquire() and holder.ask("addWatch", writer.path, 0)
     with losing_input(holder.connection):
@@ -277,7 +269,7 @@ def test_a_stopping_member_sends_its_responses_to_a_slow_reader():
 
 
 def test_an_election_costs_no_connection_and_no_query(cluster, pool):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     _, query = hold_consul_lock(cluster.of(follower), "election")
     blocking = pool.submit(ask_and_time, cluster.of(follower), query)
     lock = ZnodeLock(follower, "/election", 20)
@@ -293,7 +285,7 @@ def test_an_election_costs_no_connection_and_no_query(cluster, pool):
 
 @pytest.mark.parametrize("gives_up_early", [False, True])
 def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster, gives_up_early):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     first, second = ({"name": encode("queue"), "lease": leader.gateway.call("/v3/lease/grant", {"TTL": 600})["ID"]}
                      for _ in range(2))
     held = leader.gateway.call("/v3/lock/lock", first)["key"]
@@ -317,7 +309,7 @@ def test_a_cut_off_member_does_not_withdraw_a_waiter_that_has_moved(cluster, giv
 
 
 def test_a_member_that_is_behind_confirms_no_deletion_of_what_it_has_not_seen(cluster):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     cluster.network.isolate(follower)
     path = "connect/intentions/exact?source=web&destination=db"
     assert cluster.of(leader).ask("PUT", path, {"Action": "allow"})[0] == 200
@@ -328,7 +320,7 @@ def test_a_member_that_is_behind_confirms_no_deletion_of_what_it_has_not_seen(cl
 
 
 def test_a_member_that_is_behind_decides_no_write_from_its_own_state(cluster):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     query = cluster.of(leader).ask("POST", "query", {"Name": "Web", "Service": {"Service": "web"}})[1]["ID"]
     assert cluster.of(follower).ask("GET", f"query/{query}")[0] == 200
     cluster.network.isolate(follower)
@@ -343,7 +335,7 @@ def test_a_member_that_is_behind_decides_no_write_from_its_own_state(cluster):
 
 
 def test_a_member_that_is_behind_answers_only_stale_queries_from_its_own_state(cluster):
-    _, follower, _ = roles(cluster)
+    _, follower, _ = cluster.roles(60)
     cluster.network.isolate(follower)
     for path in ["connect/intentions/check?source=a&destination=b&", "connect/ca/configuration?", "operator/autopilot/configuration?"]:
         assert cluster.of(follower).ask("GET", path)[0] == 500
@@ -371,7 +363,7 @@ def test_a_client_agent_without_servers_fails_its_blocking_queries(cluster, pool
 
 
 def test_client_agents_move_their_queries_off_a_server_without_a_quorum(cluster, pool):
-    leader, follower, _ = roles(cluster)
+    leader, follower, _ = cluster.roles(60)
     _, query = hold_consul_lock(cluster.of(leader), "moved")
     with contextlib.ExitStack() as stack:
         # Agents with consecutive names prefer different servers.
@@ -385,7 +377,7 @@ def test_client_agents_move_their_queries_off_a_server_without_a_quorum(cluster,
 
 
 def test_a_member_that_serves_again_keeps_its_new_connections(cluster):
-    follower = roles(cluster)[1]
+    follower = cluster.roles(60)[1]
 
     def failed_reads():
         return metric(follower.client_port, "etcd_server_read_indexes_failed_total")

@@ -1,11 +1,10 @@
 """Members that come and go while clients write, by the calls of etcd's own tools."""
 
-import shutil
 import time
 
 from harness.membership import etcdctl, has_vote, joining, members
 from harness.put_load import Load, verify
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, free_port, until, wipe
 
 
 def test_every_member_is_replaced_while_clients_write():
@@ -57,15 +56,13 @@ def test_the_survivor_of_three_goes_on_alone():
         with Load(cluster, 4, "survivor") as load:
             load.wait_for(200, 20)
             for lost in cluster.members[1:]:
-                lost.kill()
-                shutil.rmtree(lost.directory)
+                wipe(lost)
         survivor = cluster.members[0]
         survivor.kill()
         cluster.members = [survivor]
         # The puts are verified in the history.
         survivor.flags = ["--force-new-cluster", "--keep-revisions"]
-        survivor.start()
-        cluster.wait_ready()
+        cluster.start(survivor)
         assert list(members(survivor)) == [survivor.name], f"{members(survivor)}"
         with Load(cluster, 2, "alone") as more:
             more.wait_for(100, 20)
@@ -77,8 +74,7 @@ def test_the_survivor_of_three_goes_on_alone():
                 until(20, lambda: has_vote(survivor, new), f"{new.name} has no vote")
             # Where the flag was left it does nothing more.
             survivor.kill()
-            survivor.start()
-            cluster.wait_ready()
+            cluster.start(survivor)
         assert sorted(members(survivor)) == ["m1", "m4", "m5"], f"{members(survivor)}"
         verify(cluster, load)
 

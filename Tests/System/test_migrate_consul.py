@@ -9,6 +9,7 @@ from harness import migration
 from harness.consul import Agents, Client, Consul
 from harness.migration import PATIENCE, migrate
 from harness.servers import until
+from harness.workers import Workers
 
 TOKEN = "9b1c3f0e-5d2a-4c7b-8e61-0a4f7d2b9c35"
 
@@ -16,23 +17,19 @@ TOKEN = "9b1c3f0e-5d2a-4c7b-8e61-0a4f7d2b9c35"
 @contextlib.contextmanager
 def writing(client):
     """Puts new keys while it is open, and yields those that were acknowledged."""
-    written, is_over = [], threading.Event()
+    written = []
 
     def write():
         number = 0
-        while not is_over.wait(0.02):
+        while not writer.is_over.wait(0.02):
             number += 1
             with contextlib.suppress(OSError, http.client.HTTPException):
                 if client.ask("PUT", f"kv/load/{number}", "x", timeout=2)[0] == 200:
                     written.append(f"load/{number}")
 
-    thread = threading.Thread(target=write, daemon=True)
-    thread.start()
-    try:
+    writer = Workers([threading.Thread(target=write, daemon=True)])
+    with writer:
         yield written
-    finally:
-        is_over.set()
-        thread.join()
 
 
 def indexes(rows):

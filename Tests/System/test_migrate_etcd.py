@@ -11,8 +11,7 @@ from harness.certificates import Authority
 from harness.gateway import GatewayError, decode, encode
 from harness.migration import PATIENCE, EtcdWriters, migrate
 from harness.secured import request
-from harness.servers import Cluster, until
-from test_store_repair import metric
+from harness.servers import Cluster, metric, until
 
 
 def revision(member):
@@ -101,8 +100,7 @@ def test_a_cutover_is_refused_if_the_sides_differ_and_an_abort_leaves_the_source
             new.signal(signal.SIGSTOP)
             old.kill()
             old.directory += "-new"
-            old.start()
-            source.wait_ready()
+            source.start(old)
             for key in keys:
                 old.gateway.put(key, "x")
             new.signal(signal.SIGCONT)
@@ -143,9 +141,7 @@ def test_only_one_of_two_targets_takes_over_and_a_used_cluster_is_refused():
 
 
 def test_users_carry_over_from_a_source_with_tls_and_authentication(tmp_path):
-    authority = Authority(str(tmp_path), asks_clients=False)
-    authority.sign("server")
-    authority.sign("client")
+    authority = Authority(str(tmp_path), asks_clients=False, signs=["server", "client"])
     (tmp_path / "password").write_text("secret\n")
 
     def call(member, path, body, token=""):

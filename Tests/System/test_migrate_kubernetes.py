@@ -90,8 +90,7 @@ def move_back(source, target, authority, folder):
         subprocess.run([places.etcdctls()["3.5"], *words], env=environment, check=True, capture_output=True, timeout=600)
 
     etcdctl(f"--endpoints=https://{target.members[0].endpoint}", "snapshot", "save", f"{folder}/back.db")
-    for member in target.members:
-        member.kill()
+    target.kill()
     for member in source.members:
         shutil.rmtree(member.directory)
         etcdctl(
@@ -105,9 +104,7 @@ def move_back(source, target, authority, folder):
 
 def test_a_control_plane_moves_while_objects_are_created(tmp_path):
     binaries = os.path.dirname(programs.ensure(PACKAGES)["kubernetes-server"])
-    authority = Authority(str(tmp_path), asks_clients=False)
-    authority.sign("server")
-    authority.sign("client")
+    authority = Authority(str(tmp_path), asks_clients=False, signs=["server", "client"])
     flags = [f"--quota-backend-bytes={8 << 30}"]
     with contextlib.ExitStack() as stack:
         source = stack.enter_context(Cluster("etcd-3.5", 3, flags, encryption=authority))
@@ -127,8 +124,7 @@ def test_a_control_plane_moves_while_objects_are_created(tmp_path):
             started = time.monotonic()
             migrate(target.members[0], "cutover", "--yes")
             took = time.monotonic() - started
-        for member in source.members:
-            member.kill()
+        source.kill()
         pause = max(later[2] - earlier[2] for earlier, later in zip(created, created[1:]))
         print(f"{STORE_MB} MB: loaded in {loaded:.0f} s, cutover with verification {took:.1f} s, longest pause {pause:.2f} s")
         assert pause < MAX_PAUSE_SECONDS

@@ -13,28 +13,23 @@ import time
 import urllib.request
 
 from harness import migration, zookeeper
-from harness.ensembles import find_kazoo
+from harness.ensembles import find_kazoo, started
 from harness.migration import PATIENCE, migrate
 from harness.secured import SUPERUSER
 from harness.servers import until
+from harness.workers import Workers
 
 ZNODES = int(os.environ.get("SYNOD_TEST_ZNODES", "2000"))
 RETRY = {"max_tries": -1, "delay": 0.05, "max_delay": 0.2}
 
 
-@contextlib.contextmanager
 def connected(addresses):
     from kazoo.client import KazooClient
 
     client = KazooClient(addresses, timeout=40, connection_retry=RETRY)
     client.states = []
     client.add_listener(client.states.append)
-    client.start(PATIENCE)
-    try:
-        yield client
-    finally:
-        client.stop()
-        client.close()
+    return started(client, PATIENCE)
 
 
 @contextlib.contextmanager
@@ -42,20 +37,16 @@ def sequence_writer(client):
     """Creates sequential znodes while it is open. Yields the path and time of each that was acknowledged."""
     from kazoo.exceptions import KazooException
 
-    created, is_over = [], threading.Event()
+    created = []
 
     def write():
-        while not is_over.wait(0.005):
+        while not writer.is_over.wait(0.005):
             with contextlib.suppress(KazooException):
                 created.append((client.create("/queue/item-", b"x", sequence=True), time.monotonic()))
 
-    thread = threading.Thread(target=write, daemon=True)
-    thread.start()
-    try:
+    writer = Workers([threading.Thread(target=write, daemon=True)], PATIENCE)
+    with writer:
         yield created
-    finally:
-        is_over.set()
-        thread.join(PATIENCE)
 
 
 def fill(client):
@@ -105,8 +96,7 @@ def test_an_ensemble_is_replaced_under_load_without_the_loss_of_a_session_and_mo
             # The follower takes a new snapshot after each election, and must find what was deleted meanwhile.
             leader = source.leader(PATIENCE)
             leader.kill()
-            leader.start()
-            source.wait_ready()
+            source.start(leader)
             with connected(source.addresses) as client:
                 client.delete("/tree/0")
                 client.set("/tree/1", b"changed")
@@ -145,8 +135,7 @@ def move_back(source, target):
     request = urllib.request.Request(url, headers={"Authorization": f"digest {SUPERUSER}"})
     with urllib.request.urlopen(request, timeout=60) as response:
         zxid, snapshot = response.headers["last_zxid"], response.read()
-    for member in target.members:
-        member.kill()
+    target.kill()
     for member in source.members:
         folder = pathlib.Path(member.directory, "version-2")
         folder.unlink() if folder.is_file() else shutil.rmtree(folder)

@@ -1,16 +1,12 @@
 """No server starts an empty cluster next to restored data that it would ignore."""
 
-import subprocess
 
 import pytest
 from harness import places
+from harness.commands import synod
 from harness.consul import Agents, Client
 from harness.servers import free_port, until
 from harness.terminal import Terminal
-
-
-def synod(folder, *words):
-    subprocess.run([places.synod(), *words], cwd=folder, timeout=60, check=True)
 
 
 @pytest.fixture(scope="module")
@@ -18,7 +14,7 @@ def backup(tmp_path_factory):
     path = tmp_path_factory.mktemp("misplaced") / "cluster.backup"
     with Agents(1) as cluster:
         Client(cluster.leading_port()).put("kv/color", "blue")
-        synod(path.parent, "admin", "backup", path, f"--data-dir={cluster.members[0].directory}")
+        synod("admin", "backup", path, f"--data-dir={cluster.members[0].directory}", cwd=path.parent, code=0)
     return path
 
 
@@ -43,7 +39,7 @@ def server_command(kind, folder, peer_port, http_port):
     ("etcd", "default.synod")])
 def test_a_server_refuses_to_start_empty_and_names_the_restored_directory(backup, tmp_path, kind, restored):
     (tmp_path / restored).parent.mkdir(exist_ok=True)
-    synod(tmp_path, "restore", backup, "--name=a", f"--data-dir={restored}")
+    synod("restore", backup, "--name=a", f"--data-dir={restored}", cwd=tmp_path, code=0)
     with Terminal(str(tmp_path), *server_command(kind, tmp_path, free_port(), free_port())) as server:
         server.wait(f"because {tmp_path / restored} holds Synod data", seconds=15)
         assert server.process.wait(30) == 1
@@ -53,7 +49,8 @@ def test_a_consul_server_uses_a_restore_into_its_subdirectory(backup, tmp_path):
     peer_port, api = free_port(), Client(free_port())
     url = f"http://127.0.0.1:{peer_port}"
     (tmp_path / "data").mkdir()
-    synod(tmp_path, "restore", backup, "--name=a", "--data-dir=data/synod", f"--initial-advertise-peer-urls={url}", f"--initial-cluster=a={url}")
+    synod("restore", backup, "--name=a", "--data-dir=data/synod", f"--initial-advertise-peer-urls={url}",
+          f"--initial-cluster=a={url}", cwd=tmp_path, code=0)
     with Terminal(str(tmp_path), *server_command("consul", tmp_path, peer_port, api.port)) as server:
         server.wait("ready to serve")
         until(30, lambda: api.ask("GET", "kv/color?raw")[1] == "blue", "the restored key is missing")

@@ -5,9 +5,9 @@ import time
 
 from harness.admin import admin, findings
 from harness.certificates import Authority
-from harness.membership import QUIET, says, unstarted
+from harness.membership import QUIET, says
 from harness.put_load import Load, verify
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, Unstarted, free_port, metric, until
 
 
 def update(member, url):
@@ -17,7 +17,7 @@ def update(member, url):
 
 def test_a_member_takes_part_through_a_firewall_that_is_open_one_way():
     """Each member in turn listens elsewhere from the beginning, so that once it is the one that forms the cluster."""
-    with unstarted(3) as cluster:
+    with Unstarted("synod", 3, QUIET) as cluster:
         for hidden in cluster.members:
             for member in cluster.members:
                 member.directory += "+"
@@ -31,26 +31,22 @@ def test_a_member_takes_part_through_a_firewall_that_is_open_one_way():
                     says(member, f"connected to {hidden.name}", "reverse connection")
                     until(20, lambda: ("warning", "reverse-connection") in findings(member), "the doctor finds nothing")
             until(20, lambda: admin(hidden, "status", code=None)["health"] == "degraded", "the cluster counts as healthy")
-            for member in cluster.members:
-                member.kill()
+            cluster.kill()
 
 
 def test_a_checkpoint_and_an_election_work_over_reverse_connections():
     """A member with a wrong URL is sent a checkpoint, and is a part of the quorum that elects the next leader."""
     with Cluster("synod", 3, [*QUIET, "--snapshot-count=10", "--snapshot-catchup-entries=1"]) as cluster:
-        leader = cluster.leader()
-        moved, other = (member for member in cluster.members if member is not leader)
+        leader, moved, other = cluster.roles()
         moved.stop()
 
         def points():
             leader.gateway.put("filler", "x")
-            lines = leader.gateway.get("/metrics")[1].splitlines()
-            return next(float(line.split()[1]) for line in lines if line.startswith("synod_store_sync_seconds_count"))
+            return metric(leader, "synod_store_sync_seconds_count")
         before = points()
         until(30, lambda: points() >= before + 3, "the log is not trimmed")
         moved.listen_peer_port = free_port()
-        moved.start()
-        cluster.wait_ready()
+        cluster.start(moved)
         says(leader, "sending a checkpoint", moved.name)
         revision = leader.gateway.put("last", "1")
         leader.kill()
@@ -80,8 +76,7 @@ def test_all_members_come_back_at_other_addresses():
 def test_members_change_from_http_to_https_one_by_one():
     """With `member update` and no transition, under load. Members that have yet to change have no certificate at all."""
     with Cluster("synod", 3, QUIET) as cluster:
-        authority = Authority(cluster.directory)
-        authority.sign("member")
+        authority = Authority(cluster.directory, signs=["member"])
         with Load(cluster, 3, 2) as load:
             start = time.monotonic()
             for member in cluster.members:
@@ -90,8 +85,7 @@ def test_members_change_from_http_to_https_one_by_one():
                 cluster.wait_ready()
                 member.stop()
                 member.flags = [f"--listen-peer-urls={url}", *authority.peer_flags]
-                member.start()
-                cluster.wait_ready()
+                cluster.start(member)
                 load.wait_for(100, 30)
             pause = load.longest_pause(start, time.monotonic())
         for member in cluster.members:
@@ -101,7 +95,7 @@ def test_members_change_from_http_to_https_one_by_one():
 
 def test_the_log_says_why_an_initial_member_is_not_reached():
     """While a cluster forms, the first member says of each other why it is not reached."""
-    with unstarted(6) as cluster:
+    with Unstarted("synod", 6, QUIET) as cluster:
         authority, stranger = Authority(cluster.directory), Authority(cluster.directory, "stranger")
         authority.sign("member")
         first, named, plain, secure, foreign, absent = cluster.members

@@ -1,7 +1,8 @@
 """Securing one API leaves the open ones their storage quota and the compaction of their own history."""
 
 import pytest
-from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites, make_authority
+from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites
+from harness.certificates import Authority
 from harness.gateway import encode
 from harness.secured import Mix, Secured
 
@@ -10,7 +11,7 @@ QUOTA_FLAG = f"--quota-backend-bytes={QUOTA_BYTES}"
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    return make_authority(str(tmp_path_factory.mktemp("certificates")))
+    return Authority(str(tmp_path_factory.mktemp("certificates")), signs=["server", "client"])
 
 
 @pytest.mark.parametrize("mix", MIXES, ids=lambda mix: mix.secured[0])

@@ -11,8 +11,7 @@ from harness.admin import admin, run
 from harness.alerts import Monitor
 from harness.certificates import Authority
 from harness.gateway import GatewayError
-from harness.servers import Cluster, until
-from test_store_repair import metric
+from harness.servers import Cluster, metric, until
 
 pytestmark = pytest.mark.skipif(not shutil.which("promtool"), reason="promtool is not on this machine")
 
@@ -48,8 +47,7 @@ def test_deleted_files_and_stopped_members_are_seen_by_the_others():
 
 
 def test_expired_peer_certificates_are_no_lost_quorum(tmp_path):
-    authority = Authority(str(tmp_path))
-    authority.sign("member")
+    authority = Authority(str(tmp_path), signs=["member"])
     # Established connections must survive a busy machine, because no new one can be made.
     with Cluster("synod", 3, flags=["--election-timeout=5000"], peer_encryption=authority) as cluster:
         first = cluster.members[0]

@@ -11,8 +11,11 @@ import urllib.request
 
 import pytest
 from harness import places
+from harness.commands import run_program
 from harness.gateway import Gateway
+from harness.report import need
 from harness.servers import Cluster, free_port, until
+from harness.web import exchange
 
 FOLDER = os.path.join(places.ROOT, "Packaging")
 
@@ -24,8 +27,7 @@ def read(name):
 
 def test_systemd_accepts_the_unit_file():
     """systemd finds nothing to say about the unit file, with the program where it is."""
-    if not shutil.which("systemd-analyze"):
-        pytest.skip("systemd-analyze is not on this machine")
+    need("systemd-analyze")
     with tempfile.TemporaryDirectory(prefix="synod-unit-") as folder:
         path = os.path.join(folder, "synod.service")
         with open(path, "w") as file:
@@ -78,16 +80,10 @@ def test_the_containers_of_the_manifest_form_a_cluster():
                     processes.append(subprocess.Popen(
                         [places.synod(), "serve", *own], stdin=subprocess.DEVNULL, stdout=log, stderr=log))
 
-            def answers(name, path):
-                try:
-                    url = f"http://127.0.0.1:{ports[name, '2379']}{path}"
-                    return urllib.request.urlopen(url, timeout=5).status == 200
-                except OSError:
-                    return False
-
             for name in names:
                 for path in probes:
-                    until(30, lambda: answers(name, path), f"{name} does not answer {path}")
+                    until(30, lambda: exchange(ports[name, "2379"], "GET", path, timeout=5).status == 200,
+                          f"{name} does not answer {path}")
             Gateway("127.0.0.1", ports["synod-0", "2379"]).put("a", "b")
             assert Gateway("127.0.0.1", ports["synod-2", "2379"]).range("a")["count"] == "1", "no cluster"
         except AssertionError:
@@ -128,9 +124,7 @@ def test_the_metrics_of_the_alerts_and_the_dashboard_are_served():
 
 def test_the_quorum_alert_fires_for_each_cluster_size():
     """By Prometheus's own tool: of one to five members any number is down for hours, beside a target that is no member."""
-    tool = shutil.which("promtool")
-    if not tool:
-        pytest.skip("promtool is not on this machine")
+    tool = need("promtool")
     alarming = {1: [1], 2: [1, 2], 3: [1, 2, 3], 4: [1, 2, 3, 4], 5: [2, 3, 4, 5]}
     tests = []
     for size, counts in alarming.items():
@@ -146,8 +140,7 @@ def test_the_quorum_alert_fires_for_each_cluster_size():
     with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
         json.dump({"rule_files": [os.path.join(FOLDER, "alerts.yaml")], "tests": tests}, file)
         file.flush()
-        done = subprocess.run([tool, "test", "rules", file.name], capture_output=True, text=True, timeout=120)
-    assert done.returncode == 0, done.stdout + done.stderr
+        run_program(tool, "test", "rules", file.name, timeout=120, code=0)
 
 
 def test_alerts_and_panels_are_explained():

@@ -10,12 +10,12 @@ from pathlib import Path
 import pytest
 from harness import places
 from harness.admin import admin, run
-from harness.api_writes import make_authority
+from harness.certificates import Authority
 from harness.secured import Mix, Secured
-from harness.servers import Cluster, Member, free_port, until
+from harness.servers import Cluster, Member, free_port, log, until
 from harness.session import Session
 from test_store_comparison import crc32c
-from test_store_repair import FLAGS, GOOD, change_balance, drop_first_entries, flush, log, wait_for_balance
+from test_store_repair import FLAGS, GOOD, change_balance, drop_first_entries, flush, wait_for_balance
 
 PATIENCE = 90
 REFUSAL = "this server has no peer credentials. Run synod admin member add"
@@ -115,7 +115,7 @@ def test_only_a_server_with_the_peer_secret_joins_by_itself(tmp_path):
 
 
 def test_the_certificate_of_an_application_does_not_let_a_server_join(tmp_path):
-    authority = make_authority(tmp_path)
+    authority = Authority(tmp_path, signs=["server", "client"])
     authority.sign("member")
     certificate, key = authority.sign("application", names="subjectAltName=DNS:application.example.com")
     cluster = Secured(Mix(chubby="certificates"), authority, flags=authority.peer_flags)

@@ -12,12 +12,11 @@ import time
 import pytest
 from harness import s3
 from harness.admin import admin, findings
+from harness.commands import synod
 from harness.four_apis import APIS, Writers, client
 from harness.gateway import decode
 from harness.secured import Mix, Secured
-from harness.servers import until
-from test_scheduled_backups import synod
-from test_store_repair import metric
+from harness.servers import metric, until
 
 ARCHIVED = "synod_archive_last_success_timestamp_seconds"
 # The interval, and the time that an upload may take on a busy machine.
@@ -26,18 +25,9 @@ MAX_LOSS_SECONDS = 1 + 1.5
 
 def restore(server, source, *flags, code=0):
     """Gives every member of a stopped cluster the restored data, and returns what the last command printed."""
-    members = ",".join(f"{each.name}={each.peer_url}" for each in server.members)
     for member in server.members:
         shutil.rmtree(member.directory, ignore_errors=True)
-        done = synod(
-            "restore",
-            source,
-            *flags,
-            f"--name={member.name}",
-            f"--data-dir={member.directory}",
-            f"--initial-cluster={members}",
-            f"--initial-cluster-token={server.directory}",
-        )
+        done = synod("restore", source, *flags, *member.restore_flags)
         assert done.returncode == code and os.path.exists(member.directory) == (code == 0), done
     return done.stdout + done.stderr
 
@@ -86,13 +76,10 @@ def test_a_destroyed_cluster_comes_back_from_s3_at_its_latest_state_and_at_any_r
                 }
                 assert not load.errors
                 destroyed = time.time()
-                for member in server.members:
-                    member.kill()
+                server.kill()
             server.flags = []
             said = restore(server, *source, "--to=latest")
-            for member in server.members:
-                member.start()
-            server.wait_ready()
+            server.start()
             for api, number in counters(server).items():
                 lost = load.acknowledged[api][number + 1 :]
                 print(f"{api}: lost the writes of the last {destroyed - lost[0] if lost else 0:.2f} s")
@@ -103,8 +90,7 @@ def test_a_destroyed_cluster_comes_back_from_s3_at_its_latest_state_and_at_any_r
             for revision in random.Random(57).sample(range(first, last), 10):
                 single.members[0].kill()
                 assert f"revision {revision}," in restore(single, *source, f"--to={revision}")
-                single.members[0].start()
-                single.wait_ready()
+                single.start(single.members[0])
                 # The first write of each API stored -1.
                 assert counters(single) == {api: sum(each <= revision for each in revisions[api]) - 2 for api in APIS}
 
@@ -157,10 +143,8 @@ def test_a_gap_in_the_archive_is_closed_by_a_backup_and_failures_are_reported(tm
         member = server.members[0]
         wait_until_archived(member)
         for settings in [], flags:
-            assert member.stop() == 0
             server.flags = settings
-            member.start()
-            server.wait_ready()
+            server.restart(member)
             revision = member.gateway.put("key", "value")
         until(30, lambda: list(folder.glob(f"*-r{revision}.backup")), "no backup follows the gap")
 
@@ -190,8 +174,7 @@ def test_a_revision_includes_the_commands_after_it_that_take_none(tmp_path):
                 clusters.add(re.search(r"cluster ID (\w+)", restore(server, tmp_path, f"--to={target}"))[1])
             backup.unlink()
         assert len(clusters) == 1, "the state depends on the backup or on the form of the target"
-        member.start()
-        server.wait_ready()
+        server.start(member)
         assert member.gateway.call("/v3/auth/user/list", {})["users"] == ["ann"]
 
 
@@ -203,8 +186,7 @@ def test_an_archive_of_release_0_4_restores(tmp_path):
         for target, value in ("latest", b"9"), ("5", b"3"):
             server.members[0].kill()
             restore(server, tmp_path, f"--to={target}")
-            server.members[0].start()
-            server.wait_ready()
+            server.start(server.members[0])
             assert decode(server.members[0].gateway.range("key")["kvs"][0]["value"]) == value
 
 

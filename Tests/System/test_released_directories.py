@@ -21,8 +21,8 @@ from collections.abc import Iterator
 import pytest
 from harness import places, released_data
 from harness.backups import CLEAN, fill, leases
-from harness.gateway import Gateway, GatewayError
-from harness.servers import free_port, until
+from harness.gateway import Gateway
+from harness.servers import free_port, until, wait_for_read
 from harness.session import Session
 
 FOLDER = os.path.join(os.path.dirname(os.path.abspath(__file__)), "released")
@@ -57,17 +57,13 @@ class Server:
              f"--advertise-client-urls={client}", "--listen-peer-urls=http://127.0.0.1:0",
              f"--initial-advertise-peer-urls={PEER_URL}", f"--initial-cluster=m1={PEER_URL}", *flags],
             stdin=subprocess.DEVNULL, stdout=self.log, stderr=self.log, env=CLEAN)
-        deadline = time.monotonic() + 60
-        while True:
-            try:
-                self.gateway.range("ready", timeout=2)
-                return self
-            except (OSError, GatewayError) as error:
-                if self.process.poll() is not None or time.monotonic() > deadline:
-                    self.__exit__()
-                    with open(self.directory + ".log") as log:
-                        raise AssertionError(f"it does not serve: {error}\n{log.read()[-2000:]}") from error
-                time.sleep(0.05)
+        try:
+            wait_for_read(self.gateway, self.process, "the server", 60)
+        except AssertionError as error:
+            self.__exit__()
+            with open(self.directory + ".log") as log:
+                raise AssertionError(f"{error}\n{log.read()[-2000:]}") from error
+        return self
 
     def __exit__(self, *_: object) -> None:
         self.gateway.close()

@@ -8,11 +8,10 @@ import contextlib
 import os
 import re
 import resource
-import subprocess
 from collections.abc import Iterator
 
 import pytest
-from harness import places
+from harness.commands import synod
 from harness.gateway import GatewayError, encode
 from harness.large_puts import put_large
 from harness.servers import Cluster, Member, program, until
@@ -22,10 +21,6 @@ KEYS = [f"large/{number}" for number in range(32)]
 # Enough to start and to serve, and much less than the transaction needs.
 SPARE_BYTES = 24 << 20
 NAMED = re.compile(r"replayed the WAL entry at slot (\d+) \(API etcd, (\d+) bytes\)")
-
-
-def synod(*words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([places.synod(), *words], capture_output=True, text=True, timeout=120)
 
 
 def start_with_limit(member: Member, limit: int) -> None:
@@ -42,11 +37,7 @@ def start_with_limit(member: Member, limit: int) -> None:
 
 def restore(cluster: Cluster, path: str) -> None:
     for member in cluster.members:
-        done = synod(
-            "restore", path, f"--name={member.name}", f"--data-dir={member.directory}",
-            f"--initial-advertise-peer-urls={member.peer_url}", f"--initial-cluster-token={cluster.directory}",
-            "--initial-cluster=" + ",".join(f"{other.name}={other.peer_url}" for other in cluster.members))
-        assert done.returncode == 0, f"{done}"
+        synod("restore", path, *member.restore_flags, code=0, timeout=120)
 
 
 @pytest.fixture(scope="module")
@@ -55,8 +46,7 @@ def large_values(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     path = str(tmp_path_factory.mktemp("backup") / "large-values")
     with Cluster("synod", 1, FLAGS) as cluster:
         put_large(cluster.members[0], KEYS)
-        done = synod("backup", path, f"--data-dir={cluster.members[0].directory}")
-        assert done.returncode == 0, f"{done}"
+        synod("backup", path, f"--data-dir={cluster.members[0].directory}", code=0, timeout=120)
     yield path
     os.remove(path)
 
@@ -94,10 +84,9 @@ def test_a_cluster_recovers_the_state_before_the_entry(size: int, large_values: 
 
         path = os.path.join(cluster.directory, "backup")
         for wrong, message in [(1, "has already applied"), (slot + 1000, "ends at slot")]:
-            done = synod("backup", path, f"--data-dir={source.directory}", f"--before-slot={wrong}")
+            done = synod("backup", path, f"--data-dir={source.directory}", f"--before-slot={wrong}", timeout=120)
             assert done.returncode == 1 and message in done.stderr and not os.path.exists(path), f"{done}"
-        done = synod("backup", path, f"--data-dir={source.directory}", f"--before-slot={slot}")
-        assert done.returncode == 0, f"{done}"
+        synod("backup", path, f"--data-dir={source.directory}", f"--before-slot={slot}", code=0, timeout=120)
         for member in members:
             os.rename(member.directory, member.directory + ".crashed")
         restore(cluster, path)

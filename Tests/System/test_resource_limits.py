@@ -11,6 +11,7 @@ from collections.abc import Iterator
 import pytest
 from harness import http2, limited
 from harness.cells import PlainSession
+from harness.commands import killed_afterward, run_program
 from harness.limited import LimitedCluster, ZooKeeperSession, connect, exceeded, metric, receive_all, request
 from harness.servers import free_port, until
 from harness.zookeeper import HANDSHAKE
@@ -20,13 +21,8 @@ GET_LARGE = b"GET /v1/kv/large?raw HTTP/1.1\r\nHost: localhost\r\n\r\n"
 HTTP2_START = http2.PREFACE + http2.frame(http2.SETTINGS, 0, 0)
 
 
-@contextlib.contextmanager
-def running(*command: str) -> Iterator[subprocess.Popen[bytes]]:
-    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
+def running(*command: str) -> contextlib.AbstractContextManager[subprocess.Popen[bytes]]:
+    return killed_afterward(subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
 
 
 @contextlib.contextmanager
@@ -211,9 +207,7 @@ def test_floods_on_all_ports_leave_room_for_other_addresses(cluster: LimitedClus
 
 
 def test_a_limit_that_leaves_no_descriptors_for_the_wal_stops_the_start(cluster: LimitedCluster) -> None:
-    done = subprocess.run(
-        [cluster.program, "serve", f"--data-dir={cluster.directory}/unused", "--max-connections=1000"],
-        capture_output=True, text=True, timeout=60, check=False)
+    done = run_program(cluster.program, "serve", f"--data-dir={cluster.directory}/unused", "--max-connections=1000")
     assert done.returncode == 1 and "may open only 1024" in done.stderr, str(done)
 
 

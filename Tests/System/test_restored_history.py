@@ -1,6 +1,6 @@
 """A recovery keeps etcd's history and raises all numbers under every command name, and never splits a cluster."""
 
-import http.client
+import contextlib
 import json
 import shutil
 import subprocess
@@ -9,14 +9,14 @@ import urllib.request
 import pytest
 from harness import places
 from harness.admin import admin, refusal
+from harness.commands import synod
 from harness.gateway import GatewayError, decode, encode
 from harness.migration import migrate
 from harness.secured import Mix, Secured
-from harness.servers import Cluster
+from harness.servers import Cluster, Unstarted
 from harness.session import ANYONE, Session
-from test_joining import Unstarted
-from test_restored_numbers import back_up, start
-from test_scheduled_backups import synod
+from harness.web import send
+from test_restored_numbers import back_up
 from test_standby import Standby, addresses
 
 
@@ -39,9 +39,8 @@ def save_etcd_snapshot(member, path):
 
 def watch(member, revision):
     """The first value that a watch from this revision gets, or the compact revision with which it is canceled."""
-    connection = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=30)
-    try:
-        connection.request("POST", "/v3/watch", json.dumps({"create_request": {"key": encode("key"), "start_revision": revision}}))
+    request = json.dumps({"create_request": {"key": encode("key"), "start_revision": revision}})
+    with contextlib.closing(send(member.client_port, "POST", "/v3/watch", request)) as connection:
         for line in connection.getresponse():
             result = json.loads(line)["result"]
             if result.get("canceled"):
@@ -49,8 +48,6 @@ def watch(member, revision):
             if result.get("events"):
                 return decode(result["events"][0]["kv"]["value"]).decode()
         raise AssertionError("the watch has ended without a response")
-    finally:
-        connection.close()
 
 
 def next_name(member):
@@ -98,14 +95,14 @@ def test_a_restore_keeps_the_history_and_refuses_lost_revisions(words, save, tmp
         lost = member.gateway.put("key", "lost")
         member.kill()
         restore_alone(member, tmp_path / "first", command)
-        start(server)
+        server.start()
         # A backup of the restored cluster must remember which revisions were lost.
         member.gateway.put("other", "")
         save(member, tmp_path / "second")
         assert_only_lost_revisions_are_refused(member, kept, lost)
         member.kill()
         restore_alone(member, tmp_path / "second", command)
-        start(server)
+        server.start()
         assert_only_lost_revisions_are_refused(member, kept, lost)
 
 
@@ -144,7 +141,7 @@ def test_sequential_names_and_session_ids_rise_after_a_restore(tmp_path):
         lost_session = next_session(member)
         member.kill()
         restore_alone(member, tmp_path / "file")
-        start(server)
+        server.start()
         assert next_session(member) > lost_session
         name = next_name(member)
         assert name > lost[-1] and 30_000_000 < int(name[4:]) <= 2**30 + 10

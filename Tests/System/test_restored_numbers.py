@@ -2,24 +2,17 @@
 
 import random
 import re
-import shutil
 
 import pytest
 from harness.admin import admin
+from harness.commands import synod
 from harness.consul import Client
 from harness.four_apis import APIS, client
 from harness.gateway import GatewayError, encode
 from harness.secured import Mix, Secured
-from harness.servers import until
+from harness.servers import until, wipe
 from harness.session import Session
 from test_point_in_time import restore, wait_until_archived
-from test_scheduled_backups import synod
-
-
-def start(server):
-    for member in server.members:
-        member.start()
-    server.wait_ready()
 
 
 def back_up(member, path):
@@ -51,10 +44,9 @@ def test_every_restore_of_one_backup_issues_higher_numbers_on_all_members(tmp_pa
         back_up(server.leader(), tmp_path / "file")
         for _ in range(2):
             seen = [numbers(server.leader()) for _ in range(5)][-1]
-            for member in server.members:
-                member.kill()
+            server.kill()
             assert "will rise above any" in restore(server, tmp_path / "file")
-            start(server)
+            server.start()
             assert_all_rise(seen, numbers(server.leader()))
             assert server.leader().gateway.range("lock", revision=saved["revision"])["count"] == "1"
             with pytest.raises(GatewayError, match="compacted"):
@@ -71,14 +63,12 @@ def test_the_old_numbers_or_a_given_distance_can_be_chosen(command, flags, dista
         member = server.members[0]
         revision = member.gateway.put("key", "value")
         back_up(member, tmp_path / "file")
-        member.kill()
-        shutil.rmtree(member.directory)
+        wipe(member)
         (tmp_path / "synod.yaml").write_text(
             f"name: {member.name}\ndata-dir: {member.directory}\nlisten-peer-urls: {member.peer_url}\n"
             f"initial-cluster-token: {server.directory}\nquota-backend-bytes: 100000000\n")
-        done = synod(*command, tmp_path / "file", f"--config-file={tmp_path / 'synod.yaml'}", *flags)
-        assert done.returncode == 0, done
-        start(server)
+        synod(*command, tmp_path / "file", f"--config-file={tmp_path / 'synod.yaml'}", *flags, code=0)
+        server.start()
         assert 0 < member.gateway.put("key", "next") - revision - distance < 5
 
 
@@ -105,7 +95,7 @@ def test_the_services_of_a_member_survive_a_restore_under_another_name(tmp_path)
         member.kill()
         former, member.name = member.name, "other"
         assert f'no member "{former}"' in restore(server, tmp_path / "file")
-        start(server)
+        server.start()
         consul = Client(member.ports["consul"])
 
         def nodes(service):
@@ -152,13 +142,13 @@ def test_writes_restores_forced_clusters_and_undos_in_any_order(seed, tmp_path):
                 else:
                     data = timelines[current][max(timelines[current])]
                     member.flags.append("--force-new-cluster")
-                start(server)
+                server.start()
                 assert {api: client(api, member).read("app") for api in data} == data
                 if action == "force":
                     # The flag takes effect again only after a start without it.
                     member.flags.remove("--force-new-cluster")
                     member.stop()
-                    start(server)
+                    server.start()
             if action in ("start", "restore", "force"):
                 current = new_timeline()
                 timelines[current] = {}

@@ -6,9 +6,8 @@ import urllib.request
 
 import pytest
 from harness.gateway import GatewayError
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, free_port, log, metric, until
 from test_store_comparison import alarms
-from test_store_repair import log, metric
 
 QUOTA = 2 << 20
 IN_USE = "etcd_mvcc_db_total_size_in_use_in_bytes"
@@ -16,8 +15,7 @@ IN_USE = "etcd_mvcc_db_total_size_in_use_in_bytes"
 
 def test_member_that_missed_the_recovery_from_nospace_does_not_raise_the_alarm_again():
     with Cluster("synod", 3, [f"--quota-backend-bytes={QUOTA}"]) as cluster:
-        leader = cluster.leader(60)
-        absent = next(member for member in cluster.members if member is not leader)
+        leader, absent, *_ = cluster.roles(60)
         running = [member for member in cluster.members if member is not absent]
 
         def is_full():

@@ -4,10 +4,10 @@ import os
 import random
 
 from harness import s3
+from harness.commands import synod
 from harness.secured import Mix, Secured
 from harness.servers import until
 from test_point_in_time import restore, wait_until_archived
-from test_scheduled_backups import synod
 
 
 def test_a_server_that_fails_every_fifth_request_loses_nothing(monkeypatch):

@@ -3,23 +3,17 @@
 import json
 import os
 import re
-import shutil
 import subprocess
-from pathlib import Path
 
 import pytest
-from harness import places, s3
+from harness import s3
 from harness.admin import admin, findings
+from harness.commands import synod
 from harness.consul import Client
 from harness.secured import Mix, Secured
-from harness.servers import Cluster, until
-from test_store_repair import log, metric
+from harness.servers import Cluster, log, metric, until, wipe
 
 LAST_SUCCESS = "synod_backup_last_success_timestamp_seconds"
-
-
-def synod(*words, **options):
-    return subprocess.run([places.synod(), *words], capture_output=True, text=True, timeout=60, **options)
 
 
 def revision_of(name):
@@ -70,10 +64,9 @@ def test_a_cluster_that_starts_empty_keeps_the_backups_of_its_lost_data(tmp_path
             return revision
 
         lost = write_and_wait(5)
-        member.kill()
-        shutil.rmtree(member.directory)
+        wipe(member)
         member.start()
-        until(20, lambda: "may have lost data" in Path(member.log).read_text(), "there is no warning")
+        until(20, lambda: "may have lost data" in log(member), "there is no warning")
         assert ("warning", "lost-data") in findings(member)
         replaced = write_and_wait(10)
         write_and_wait(1)
@@ -133,7 +126,7 @@ def test_a_setting_that_would_not_take_effect_stops_the_start(flags, message, tm
 def test_an_etcd_snapshot_warns_of_the_data_that_it_leaves_out():
     with Secured(Mix()) as server:
         server.ask("etcd", "POST", "/v3/maintenance/snapshot", {})
-        assert "leaves out" not in Path(server.members[0].log).read_text()
+        assert "leaves out" not in log(server.members[0])
         Client(server.ports["consul"]).put("kv/a", "b")
         server.ask("etcd", "POST", "/v3/maintenance/snapshot", {})
         until(10, lambda: "has data of consul" in server.log(), "there is no warning")

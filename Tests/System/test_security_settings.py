@@ -3,7 +3,6 @@
 import base64
 import contextlib
 import hashlib
-import http.client
 import json
 import os
 import signal
@@ -19,6 +18,7 @@ from harness import places
 from harness.certificates import Authority
 from harness.servers import free_port, until
 from harness.terminal import Terminal
+from harness.web import exchange
 
 SECRET = "hunter2-1234"
 DIGEST = base64.b64encode(hashlib.sha1(f"super:{SECRET}".encode()).digest()).decode()
@@ -43,21 +43,10 @@ def agent(folder: str, **settings: Any) -> Iterator[tuple[Terminal, dict[str, in
         yield process, ports
 
 
-def request(address: int | tuple[str, int] | str, method: str, path: str, body: str | None = None,
+def request(address: int | str, method: str, path: str, body: str | None = None,
             source: str = "127.0.0.1") -> tuple[int, str, Any]:
-    """Status, body and headers. The address is a port on 127.0.0.1, a host and a port, or a Unix socket."""
-    if isinstance(address, str):
-        link = http.client.HTTPConnection("localhost", timeout=20)
-        link.sock = socket.socket(socket.AF_UNIX)
-    else:
-        host, port = ("127.0.0.1", address) if isinstance(address, int) else address
-        link = http.client.HTTPConnection(host, port, timeout=20, source_address=(source, 0))
-    with contextlib.closing(link):
-        if isinstance(address, str):
-            link.sock.connect(address)
-        link.request(method, path, body)
-        response = link.getresponse()
-        return response.status, response.read().decode(), response.headers
+    status, text, headers = exchange(address, method, path, body, timeout=20, source_address=(source, 0))
+    return status, text.decode(), headers
 
 
 def is_closed(host: str, port: int) -> bool:
@@ -200,7 +189,7 @@ def test_addresses_and_limits_apply_and_a_client_agent_enforces_http_config_and_
     path = os.path.join(folder, "http.sock")
     with agent(folder, server=True, bootstrap_expect=1, client_addr="127.0.0.3", addresses={"http": f"unix://{path} 127.0.0.2"},
                limits={"kv_max_value_size": 1 << 20}) as (_, ports):
-        server = ("127.0.0.2", ports["http"])
+        server = f"127.0.0.2:{ports['http']}"
         until(30, lambda: request(path, "PUT", "/v1/kv/large", "x" * 900_000)[0] == 200, "no large value over the Unix socket")
         assert len(request(server, "GET", "/v1/kv/large?raw")[1]) == 900_000, "the value is not stored"
         assert is_closed("127.0.0.3", ports["http"]), "HTTP is also served on client_addr"
@@ -227,8 +216,7 @@ def tls_settings(authority: Authority, name: str) -> dict[str, Any]:
 
 def bytes_sent_to_agent_certificate(authority: Authority, listener: socket.socket) -> bytes:
     """Accepts one connection with a client agent's certificate, which is valid for this address."""
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
-    context.load_cert_chain(authority.file("client.both.pem"))
+    context = authority.server_context("client")
     listener.settimeout(30)
     with listener.accept()[0] as link:
         link.settimeout(30)
@@ -246,13 +234,8 @@ def test_a_client_agent_verifies_its_servers(folder: str, authority: Authority) 
             client.wait("registered this machine as node")
         old = authority.context("client")
         old.maximum_version = ssl.TLSVersion.TLSv1_2
-        with socket.create_connection(("127.0.0.1", ports["https"])) as link:
-            try:
-                old.wrap_socket(link, server_hostname=SERVER_NAME).close()
-            except (ssl.SSLError, ConnectionError):
-                pass
-            else:
-                raise AssertionError("tls_min_version is ignored")
+        with socket.create_connection(("127.0.0.1", ports["https"])) as link, pytest.raises((ssl.SSLError, ConnectionError)):
+            old.wrap_socket(link, server_hostname=SERVER_NAME).close()
     port = free_port()
     with (socket.create_server(("127.0.0.1", port)) as listener,
           agent(folder, retry_join=[f"https://127.0.0.1:{port}"], acl={"tokens": {"agent": SECRET}},

@@ -78,8 +78,7 @@ def test_a_cluster_that_has_always_had_certificates_accepts_no_plaintext(tmp_pat
 
 def test_flags_lead_from_plaintext_to_self_signed_and_on_to_verified_certificates():
     with Cluster("synod", 2, ["--apis=etcd"]) as cluster:
-        authority = Authority(cluster.directory)
-        authority.sign("member")
+        authority = Authority(cluster.directory, signs=["member"])
         first, second = cluster.members
         cluster.peer_scheme = "https"
         for flags, weaker, scheme in (["--peer-auto-tls"], [], "http"), (authority.peer_flags, ["--peer-auto-tls"], "https"):

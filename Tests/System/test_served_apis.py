@@ -1,30 +1,20 @@
 """--apis chooses the open ports, the startup log lists them, SIGHUP does not stop a server, and the timers of an API
 run under a leader that does not serve it."""
 
+import tempfile
 import contextlib
 import os
 import re
-import shutil
 import signal
-import subprocess
 
 from harness import places
+from harness.backups import CLEAN
+from harness.commands import synod
 from harness.consul import Client
 from harness.secured import Mix, Secured
 from harness.servers import Cluster, free_port, until
 from harness.session import ANYONE, Session
 from harness.terminal import Terminal
-
-CLEAN = {name: value for name, value in os.environ.items() if not name.startswith(("ETCD_", "SYNOD_"))}
-
-
-@contextlib.contextmanager
-def folder():
-    path = places.scratch("served-apis")
-    try:
-        yield path
-    finally:
-        shutil.rmtree(path)
 
 
 def listening_ports(pid):
@@ -39,7 +29,7 @@ def listening_ports(pid):
 
 def test_only_the_ports_of_the_chosen_apis_are_open():
     peer, zookeeper = free_port(), free_port()
-    with folder() as path, Terminal(
+    with tempfile.TemporaryDirectory(prefix="synod-served-apis-") as path, Terminal(
             path, places.synod(), "serve", "--apis=zookeeper", f"--listen-zookeeper=127.0.0.1:{zookeeper}",
             f"--listen-peer-urls=http://127.0.0.1:{peer}", "--listen-console=") as server:
         server.wait("ready to serve")
@@ -56,8 +46,8 @@ def test_a_contradictory_choice_of_apis_stops_the_start():
         (["--apis=etcd", "--listen-consul-dns=127.0.0.1:1"], "--listen-consul-dns opens a port for consul, which --apis leaves out"),
         (["--apis=etcd,chubby", "--listen-chubby="], "--apis includes chubby, but --listen-chubby is empty"),
     ]:
-        with folder() as path:
-            done = subprocess.run([places.synod(), "serve", *flags], cwd=path, env=CLEAN, capture_output=True, text=True, timeout=30)
+        with tempfile.TemporaryDirectory(prefix="synod-served-apis-") as path:
+            done = synod("serve", *flags, cwd=path, env=CLEAN, timeout=30)
             assert done.returncode == 1 and message in done.stderr and not os.listdir(path), f"{flags}: {done}"
 
 

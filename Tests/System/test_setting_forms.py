@@ -1,15 +1,11 @@
 """Secrets with line ends work, and inputs that have no effect are reported."""
 
-import subprocess
 
 from harness import places
+from harness.commands import synod
 from harness.configured_agent import ROOT_TOKEN, Agent
 from harness.servers import Cluster, free_port
 from harness.terminal import Terminal
-
-
-def synod(*words):
-    return subprocess.run([places.synod(), *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
 
 
 def test_a_backup_with_secrets_from_files_and_unused_s3_flags(tmp_path):
@@ -18,10 +14,10 @@ def test_a_backup_with_secrets_from_files_and_unused_s3_flags(tmp_path):
     with Cluster("synod", 1, flags=flags) as cluster:
         for text, code in (("wrong", 1), (ROOT_TOKEN, 0)):
             secret.write_text(text + "\r\n")
-            done = synod("backup", backup, f"--endpoint={cluster.endpoints}", "--user=consul", f"--password-file={secret}")
-            assert done.returncode == code, done.stderr
+            synod("backup", backup, f"--endpoint={cluster.endpoints}", "--user=consul", f"--password-file={secret}",
+                  code=code, timeout=120)
     for command in (["backup", "verify", backup], ["restore", backup, f"--data-dir={tmp_path}/restored"]):
-        done = synod(*command, "--backup-s3-region=north")
+        done = synod(*command, "--backup-s3-region=north", timeout=120)
         assert done.returncode == 0 and "--backup-s3-region has no effect" in done.stderr, done.stderr
 
 

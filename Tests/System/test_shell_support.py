@@ -2,12 +2,13 @@
 
 import os
 import select
-import shutil
 import subprocess
 
 import pytest
 from harness import places
-from harness.command_help import candidates, synod
+from harness.command_help import candidates
+from harness.commands import synod
+from harness.report import need
 
 
 @pytest.fixture
@@ -15,11 +16,6 @@ def environment(tmp_path):
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin/synod").symlink_to(os.path.abspath(places.synod()))
     return {"PATH": f"{tmp_path}/bin:{os.environ['PATH']}", "HOME": str(tmp_path), "TERM": "dumb"}
-
-
-def need(program):
-    if not shutil.which(program):
-        pytest.skip(f"{program} is not installed")
 
 
 @pytest.mark.parametrize(("words", "expected"), [

@@ -12,34 +12,23 @@ import time
 
 from harness.gateway import Gateway, GatewayError
 from harness.relay import Relay
-from harness.servers import Cluster, free_port
+from harness.servers import Cluster, free_port, log, until
 
 
-class RelayedCluster:
+class RelayedCluster(Cluster):
     """A cluster of three with a relay before each member's peer port."""
 
     def __init__(self, flags=()):
-        self.cluster = Cluster("synod", 3, flags=flags)
+        super().__init__("synod", 3, flags=flags)
         self.relays = []
-        for member in self.cluster.members:
+        for member in self.members:
             member.listen_peer_port = free_port()
             self.relays.append(Relay(member.peer_port, member.listen_peer_port))
 
-    def __enter__(self):
-        self.cluster.__enter__()
-        return self
-
     def __exit__(self, *reason):
-        self.cluster.__exit__(*reason)
+        super().__exit__(*reason)
         for relay in self.relays:
             relay.close()
-
-    @property
-    def members(self):
-        return self.cluster.members
-
-    def relay(self, member):
-        return self.relays[self.members.index(member)]
 
 
 def await_put(member, limit):
@@ -52,11 +41,6 @@ def await_put(member, limit):
         except (OSError, GatewayError):
             time.sleep(0.02)
     raise AssertionError(f"{member.name} answers no put {limit} s after the network is whole again")
-
-
-def log_of(member):
-    with open(member.log, errors="replace") as file:
-        return file.read()
 
 
 def test_every_member_answers_soon_after_an_outage(seconds=5):
@@ -76,14 +60,14 @@ def test_a_leader_stays_while_large_values_fill_slow_links(seconds=12, rate=125_
     with RelayedCluster() as lab:
         for relay in lab.relays:
             relay.rate = rate
-        for member in lab.members:
+        for relay in lab.relays:
             # Connections that were made before the links became slow have large buffers.
-            lab.relay(member).fall_silent()
-            lab.relay(member).recover()
+            relay.fall_silent()
+            relay.recover()
         for member in lab.members:
             await_put(member, 20)
-        lost = {m.name: log_of(m).count("lost the leader") for m in lab.members}
-        leader = lab.cluster.leader()
+        lost = {m.name: log(m).count("lost the leader") for m in lab.members}
+        leader = lab.leader()
         answered, end = [0] * writers, time.monotonic() + seconds
         value = os.urandom(size // 2).hex()
         # Puts time out after seven seconds, in which the links carry 43; more than half go to what was begun before and
@@ -111,7 +95,7 @@ def test_a_leader_stays_while_large_values_fill_slow_links(seconds=12, rate=125_
             thread.start()
         for thread in threads:
             thread.join()
-        now = {m.name: log_of(m).count("lost the leader") for m in lab.members}
+        now = {m.name: log(m).count("lost the leader") for m in lab.members}
         assert now == lost, f"members lost their leader: {lost} times before, {now} after"
         assert sum(answered) >= least, f"{sum(answered)} puts were answered, the links carry {least} in time"
         print(f"{sum(answered)} puts of {size} bytes")
@@ -119,19 +103,15 @@ def test_a_leader_stays_while_large_values_fill_slow_links(seconds=12, rate=125_
 
 def test_a_checkpoint_that_breaks_off_is_followed_by_another(megabytes=12):
     with RelayedCluster(["--snapshot-count=100", "--snapshot-catchup-entries=10"]) as lab:
-        leader = lab.cluster.leader()
-        behind = [m for m in lab.members if m is not leader][0]
+        leader, behind, *_ = lab.roles()
         behind.kill()
         value = os.urandom(50_000).hex()
         for number in range(megabytes * 10):
             leader.gateway.put(f"bulk/{number}", value, timeout=10)
-        relay = lab.relay(behind)
+        relay = lab.relays[behind.index]
         relay.rate = 2_000_000
         behind.start()
-        deadline = time.monotonic() + 30
-        while "receiving a checkpoint" not in log_of(behind):
-            assert time.monotonic() < deadline, "no checkpoint was sent"
-            time.sleep(0.02)
+        until(30, lambda: "receiving a checkpoint" in log(behind), "no checkpoint was sent")
         # In the middle of it the network forgets every connection, and says nothing.
         time.sleep(0.5)
         for each in lab.relays:
@@ -140,6 +120,6 @@ def test_a_checkpoint_that_breaks_off_is_followed_by_another(megabytes=12):
         for each in lab.relays:
             each.recover()
         took = await_put(behind, 60)
-        assert "installed a checkpoint" in log_of(behind), "the member has caught up without a checkpoint"
+        assert "installed a checkpoint" in log(behind), "the member has caught up without a checkpoint"
         assert took < 15, f"the member takes part {took:.1f} s after its checkpoint broke off"
         print(f"{took:.1f} s")

@@ -9,16 +9,16 @@ import os
 import random
 import re
 import shutil
-import subprocess
 import tempfile
 
 import pytest
 from harness import peers, places
-from harness.backups import fill, goes_on, leases, restore, rows, run
+from harness.backups import fill, goes_on, leases, restored, rows, run
+from harness.commands import run_program
 from harness.etcdctl import Ctl, save
 from harness.gateway import GatewayError
 from harness.options import seed
-from harness.servers import Cluster
+from harness.servers import Cluster, Unstarted
 
 
 @pytest.fixture(scope="module")
@@ -30,9 +30,7 @@ def folder():
 
 def begins(source, path, size, *flags, revision, since):
     """A new cluster of that size has what `source` had."""
-    new = Cluster("synod", size)
-    restore(path, new, *flags)
-    with new:
+    with restored(path, size, *flags) as new:
         for member in new.members:
             for at in (since, (since + revision) // 2, revision):
                 assert rows(member, at) == source["rows"][at], f"what {member.name} has at revision {at} differs"
@@ -71,17 +69,10 @@ def test_a_snapshot_begins_a_cluster(folder, kind):
 def recover(tools, path, cluster):
     """The steps of "Disaster recovery" in etcd's documentation: from one snapshot each of three members is restored, and
     then started, by the programs under the names that stand there."""
-    initial = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
     for member in cluster.members:
-        done = subprocess.run(
-            [*tools, "snapshot", "restore", path, f"--name={member.name}", f"--initial-cluster={initial}",
-             f"--initial-cluster-token={cluster.directory}", f"--initial-advertise-peer-urls={member.peer_url}",
-             f"--data-dir={member.directory}"], capture_output=True, text=True, timeout=60,
-            env={**os.environ, "ETCDCTL_API": "3"})
-        assert done.returncode == 0, f"{tools}: {done.stderr}"
-    for member in cluster.members:
-        member.start()
-    cluster.wait_ready()
+        run_program(*tools, "snapshot", "restore", path, *member.restore_flags,
+                    env={**os.environ, "ETCDCTL_API": "3"}, code=0)
+    cluster.start()
 
 
 def test_disaster_recovery_works_as_etcd_documents_it(folder):
@@ -94,15 +85,12 @@ def test_disaster_recovery_works_as_etcd_documents_it(folder):
         save(lost, path)
     found = {}
     for kind, tools in (("synod", [link]), ("etcd-3.4", [places.etcdctls()["3.4"]])):
-        cluster = Cluster(kind, 3)
-        try:
+        with Unstarted(kind, 3) as cluster:
             recover(tools, path, cluster)
             found[kind] = [seen(member, revision, revision - 100) for member in cluster.members]
             # Synod skips the revisions that the lost cluster can have issued after the snapshot.
             step = cluster.members[1].gateway.put("after", "x") - revision
             assert step > 10**12 if kind == "synod" else step == 1, f"{kind} goes on elsewhere"
-        finally:
-            cluster.__exit__(None, None, None)
     for kind, members in found.items():
         assert members == [source] * 3, f"{kind} does not have what was saved"
 
@@ -113,16 +101,11 @@ def test_a_restore_can_raise_the_revision(folder):
     with Cluster("etcd-3.5") as cluster:
         revision = fill(cluster)
         save(cluster, path)
-    new = Cluster("synod", 1)
-    restore(path, new, "--bump-revision=1000000", "--mark-compacted")
-    with new:
+    with restored(path, 1, "--bump-revision=1000000", "--mark-compacted") as new:
         gateway = new.members[0].gateway
         assert gateway.put("a", "b") == revision + 1_000_001, "the revision"
-        try:
+        with pytest.raises(GatewayError, match="has been compacted"):
             gateway.range("a", revision=revision)
-            raise AssertionError("what was before can be read")
-        except GatewayError as error:
-            assert "has been compacted" in error.message, error.message
         assert gateway.range("some/", "some0")["count"] == "38", "keys"
 
 

@@ -5,11 +5,10 @@ import socket
 import stat
 import subprocess
 import tempfile
-import time
 
 from harness import places
-from harness.gateway import Gateway, GatewayError
-from harness.servers import free_port
+from harness.gateway import Gateway
+from harness.servers import free_port, wait_for_read
 
 CLEAN = {name: value for name, value in os.environ.items() if not name.startswith(("SYNOD_", "ETCD_", "NOTIFY_"))}
 
@@ -38,14 +37,7 @@ class Server:
         self.process.communicate()
 
     def wait_ready(self):
-        gateway, deadline = Gateway("127.0.0.1", self.client, timeout=2), time.monotonic() + 20
-        while True:
-            try:
-                return gateway.range("x")
-            except (OSError, GatewayError) as error:
-                assert self.process.poll() is None, f"ended with {self.process.returncode}"
-                assert time.monotonic() < deadline, f"not ready: {error}"
-                time.sleep(0.05)
+        wait_for_read(Gateway("127.0.0.1", self.client), self.process, "the server", 20)
 
     def stop(self):
         self.process.terminate()

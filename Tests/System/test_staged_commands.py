@@ -1,6 +1,5 @@
 """Large deletions and restores run in the background, beside the writes of all APIs, and have their usual effect."""
 
-import signal
 
 import pytest
 from harness.admin import admin
@@ -9,10 +8,9 @@ from harness.four_apis import Writers, client, pieces
 from harness.gateway import encode, successor
 from harness.migration import migrate
 from harness.secured import Mix, Secured, request
-from harness.servers import Cluster, until
+from harness.servers import Cluster, metric, until
 from harness.session import Connection
 from test_standby import Standby, addresses
-from test_store_repair import metric
 
 VALUES = {f"key{number:04}": str(number) for number in range(6_000)}
 
@@ -55,8 +53,7 @@ def test_with_one_api_a_deletion_takes_the_next_revision_and_returns_its_keys():
 @pytest.mark.parametrize("api", ["etcd", "consul"])
 def test_a_deletion_beside_other_writes_survives_a_crash_and_can_be_undone(api):
     with Secured(Mix(), size=3) as cluster:
-        leader = cluster.leader()
-        follower = next(member for member in cluster.members if member is not leader)
+        leader, follower, *_ = cluster.roles()
         tree = client(api, follower)
         with Writers(leader) as writers:
             for _ in rounds_until_staged(follower, 1):
@@ -65,8 +62,7 @@ def test_a_deletion_beside_other_writes_survives_a_crash_and_can_be_undone(api):
                 tree.delete_tree("tree")
         assert not writers.errors
         leader.kill()
-        leader.start()
-        cluster.wait_ready()
+        cluster.start(leader)
         assert all(client(api, member).read("tree") == {} for member in cluster.members)
         admin(follower, "undo", f"--api={api}", f"--prefix={tree.root}tree/", f"--to={before}", "--yes")
         assert tree.read("tree") == VALUES
@@ -74,16 +70,14 @@ def test_a_deletion_beside_other_writes_survives_a_crash_and_can_be_undone(api):
 
 def test_a_deletion_is_staged_while_a_member_is_down():
     with Secured(Mix(), size=3) as cluster:
-        leader = cluster.leader()
-        absent = next(member for member in cluster.members if member is not leader)
+        leader, absent, *_ = cluster.roles()
         tree = client("consul", leader)
         tree.create("tree", VALUES)
         absent.kill()
         for _ in rounds_until_staged(leader, 1):
             tree.create("tree", VALUES)
             tree.delete_tree("tree")
-        absent.start()
-        cluster.wait_ready()
+        cluster.start(absent)
         assert client("consul", absent).read("tree") == {}
 
 
@@ -104,16 +98,14 @@ def test_the_expiry_of_a_lease_with_many_keys_is_staged():
 @pytest.mark.parametrize("expires", [False, True])
 def test_the_end_of_a_session_with_many_znodes_is_staged_and_fires_watches(expires):
     with Secured(Mix(), size=3) as cluster:
-        leader = cluster.leader()
-        follower = next(member for member in cluster.members if member is not leader)
+        leader, follower, *_ = cluster.roles()
         for _ in rounds_until_staged(leader, 1):
             owner = client("zookeeper", leader)
             owner.create("tree", VALUES, ephemeral=True)
             watcher = Connection(f"127.0.0.1:{follower.ports['zookeeper']}")
             watcher.handshake(timeout=40_000)
             for name, values in ("sync", ("/",)), ("exists", ("/tree/key5999", True)):
-                watcher.write(watcher.request(name, values)[1])
-                assert watcher.receive().error == 0
+                assert watcher.ask(name, *values).error == 0
             (owner.session.connection if expires else owner.session).close()
             assert watcher.receive(30).body.endswith(b"/tree/key5999")
             assert all(client("zookeeper", member).names("tree") == [] for member in cluster.members)
@@ -139,15 +131,12 @@ def test_a_ttl_check_stays_passing_while_writes_to_the_catalog_wait():
         agent = Client(next(member for member in cluster.members if member is not leader).ports["consul"])
         # The first Consul request needs a quorum, because it creates the catalog's initial state.
         agent.put("agent/service/register", {"Name": "first"})
-        leader.signal(signal.SIGSTOP)
-        try:
+        with leader.suspended():
             agent.put("agent/check/register", {"Name": "app", "TTL": "4s", "Status": "passing"})
             assert agent.get("agent/checks")["app"]["Status"] == "passing"
             for note in range(3):
                 agent.put(f"agent/check/pass/app?note={note}")
                 assert agent.get("agent/checks")["app"]["Status"] == "passing"
-        finally:
-            leader.signal(signal.SIGCONT)
 
 
 def test_a_standby_follows_a_deletion_and_a_restore():

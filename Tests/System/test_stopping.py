@@ -19,6 +19,7 @@ from harness.http2 import Connection, NotServed, field
 from harness.large_puts import put_large
 from harness.options import SERVER
 from harness.servers import Cluster, until
+from harness.workers import Workers
 
 PUT, WATCH, KEEP_ALIVE = "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch", "/etcdserverpb.Lease/LeaseKeepAlive"
 # A put that meets the handover waits for the new leader and not for its own time, which is 7 s, to be over.
@@ -37,7 +38,7 @@ class Client(threading.Thread):
 
     def run(self):
         target = self.index
-        while not self.load.stopping.is_set():
+        while not self.load.is_over.is_set():
             target += 1
             member = self.load.cluster.members[target % len(self.load.cluster.members)]
             try:
@@ -46,7 +47,7 @@ class Client(threading.Thread):
                 time.sleep(0.01)
                 continue
             try:
-                while self.put(connection) and not self.load.stopping.is_set():
+                while self.put(connection) and not self.load.is_over.is_set():
                     self.done += 1
             except Exception as error:
                 self.failures.append(f"{type(self).__name__} {self.index} at {member.name}: {error!r}")
@@ -99,30 +100,18 @@ class OverJSON(Client):
         return not response.will_close
 
 
-class Load:
+class Load(Workers):
     def __init__(self, cluster, connections):
-        self.cluster, self.stopping = cluster, threading.Event()
-        self.clients = [(OverJSON if index % 3 == 0 else OverGRPC)(self, index) for index in range(connections)]
-
-    def __enter__(self):
-        for client in self.clients:
-            client.start()
-        return self
-
-    def __exit__(self, *_):
-        self.stopping.set()
-        for client in self.clients:
-            client.join(30)
+        self.cluster = cluster
+        super().__init__([(OverJSON if index % 3 == 0 else OverGRPC)(self, index) for index in range(connections)], patience=30)
 
     @property
     def done(self):
-        return sum(client.done for client in self.clients)
+        return sum(client.done for client in self.threads)
 
     def wait_for(self, more, timeout=20):
-        wanted, deadline = self.done + more, time.monotonic() + timeout
-        while self.done < wanted:
-            assert time.monotonic() < deadline, f"{wanted - self.done} of {more} puts are missing"
-            time.sleep(0.01)
+        wanted = self.done + more
+        until(timeout, lambda: self.done >= wanted, f"fewer than {more} puts were answered")
 
 
 @pytest.mark.release
@@ -141,8 +130,8 @@ def test_all_puts_succeed_while_members_are_stopped_one_by_one():
                     member.start()
                     cluster.wait_ready(30, [member])
                     load.wait_for(100)
-        failures = [failure for client in load.clients for failure in client.failures]
-        slowest = max(client.slowest for client in load.clients)
+        failures = [failure for client in load.threads for failure in client.failures]
+        slowest = max(client.slowest for client in load.threads)
     note = f"{load.done} rounds of puts, the slowest {slowest:.2f} s; members ended in {min(ends):.2f} to {max(ends):.2f} s"
     assert not failures, f"{note}; {len(failures)} puts failed: {failures[:5]}"
     assert slowest < SLOWEST and max(ends) < END_LIMIT, note
@@ -219,8 +208,7 @@ def test_the_shutdown_has_a_time_limit_and_a_second_signal_ends_it():
         code = member.process.wait(5)
         assert code == -signal.SIGINT and time.monotonic() - start < 1, f"ended with {code}"
         # And within its bound without a second one.
-        member.start()
-        cluster.wait_ready()
+        cluster.start(member)
         connection = Connection("127.0.0.1", member.client_port)
         connection.begin(PUT)
         connection.call("/etcdserverpb.KV/Range", field(1, b"k"))

@@ -1,24 +1,12 @@
 """Members compare their stores: an outvoted member repairs itself, and a copy is no witness for its source."""
 
 import struct
-import subprocess
 import time
 from pathlib import Path
 
-from harness import places
-from harness.servers import Cluster, Member, until
-from test_store_repair import (
-    CHANGED,
-    FLAGS,
-    GOOD,
-    balance,
-    change_balance,
-    data_file,
-    drop_first_entries,
-    log,
-    metric,
-    wait_for_balance,
-)
+from harness.commands import synod
+from harness.servers import Cluster, Member, log, metric, until
+from test_store_repair import CHANGED, FLAGS, GOOD, balance, change_balance, data_file, drop_first_entries, wait_for_balance
 
 OFTEN = ["--corrupt-check-time=300ms"]
 # A member that caught up by a checkpoint would lose the store that the test has prepared.
@@ -75,12 +63,8 @@ def test_outvoted_member_repairs_itself():
             [reader] = inspection.members
             reader.stop()
             reader.directory += "-restored"
-            subprocess.run(
-                [places.synod(), "restore", Path(damaged.directory, "outvoted.backup"), f"--name={reader.name}",
-                 f"--data-dir={reader.directory}", f"--initial-cluster={reader.name}={reader.peer_url}",
-                 f"--initial-advertise-peer-urls={reader.peer_url}"], check=True)
-            reader.start()
-            inspection.wait_ready()
+            synod("restore", Path(damaged.directory, "outvoted.backup"), *reader.restore_flags, code=0)
+            inspection.start(reader)
             assert balance(reader) == CHANGED
 
 
@@ -110,8 +94,7 @@ def test_copy_of_a_wrong_store_does_not_outvote_the_right_one():
         source.start()
         copy.start()
         until(60, lambda: balance(copy) == CHANGED, "the wrong store is not copied")
-        sound.start()
-        cluster.wait_ready()
+        cluster.start(sound)
         assert_nobody_is_outvoted(cluster, copy, sound)
 
 
@@ -126,9 +109,7 @@ def test_store_that_an_older_release_may_have_copied_is_no_witness():
             member.stop()
             diverge(member)
         Path(second.directory, "peers").unlink()
-        first.start()
-        second.start()
-        cluster.wait_ready()
+        cluster.start(first, second)
         assert_nobody_is_outvoted(cluster, second, sound)
 
 

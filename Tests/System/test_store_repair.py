@@ -3,26 +3,17 @@
 import os
 import re
 import shutil
-import signal
-import subprocess
 from pathlib import Path
 
 import pytest
 from harness import places
+from harness.commands import synod
 from harness.gateway import GatewayError, decode
-from harness.servers import Cluster, until
+from harness.servers import Cluster, log, metric, until
 
 GOOD, CHANGED = b"balance=1000;marker", b"balance=9000;marker"
 FLAGS = ["--snapshot-count=5", "--snapshot-catchup-entries=2", "--election-timeout=500", "--heartbeat-interval=50"]
 FLUSHES = "synod_store_sync_seconds_count"
-
-
-def log(member):
-    return Path(member.log).read_text(errors="replace")
-
-
-def metric(member, name):
-    return float(re.search(rf"^{name} (\S+)", member.gateway.get("/metrics")[1], re.M)[1])
 
 
 def data_file(member):
@@ -98,11 +89,8 @@ def cluster():
 def assert_votes(cluster, member):
     """The member and one other form a quorum."""
     frozen = next(other for other in cluster.members if other is not member)
-    frozen.signal(signal.SIGSTOP)
-    try:
+    with frozen.suspended():
         until(30, lambda: member.gateway.put("other", "x", timeout=2), f"{member.name} has no vote")
-    finally:
-        frozen.signal(signal.SIGCONT)
     cluster.wait_ready()
 
 
@@ -186,9 +174,6 @@ def test_truncated_file_ends_with_its_name_and_is_repaired_at_the_next_start(clu
 
 
 def test_single_server_rebuilds_from_its_wal_or_names_the_damage(tmp_path):
-    def synod(*arguments):
-        return subprocess.run([places.synod(), *arguments], capture_output=True, text=True, timeout=60)
-
     with Cluster("synod", 1) as single:
         member = single.members[0]
         member.gateway.put("account", GOOD)
@@ -202,11 +187,7 @@ def test_single_server_rebuilds_from_its_wal_or_names_the_damage(tmp_path):
         # A restored server has data that its WAL never held.
         assert synod("backup", f"--data-dir={member.directory}", tmp_path / "backup").returncode == 0
         shutil.rmtree(member.directory)
-        restored = synod(
-            "restore", tmp_path / "backup", f"--data-dir={member.directory}", f"--name={member.name}",
-            f"--initial-cluster={member.name}={member.peer_url}", f"--initial-advertise-peer-urls={member.peer_url}",
-            f"--initial-cluster-token={single.directory}")
-        assert restored.returncode == 0, restored.stderr
+        synod("restore", tmp_path / "backup", *member.restore_flags, code=0)
         member.start()
         wait_for_balance(member)
         member.stop()

@@ -48,13 +48,9 @@ def test_the_client_tests_pass_over_tls_and_as_a_user(kind: str) -> None:
     if kind == "etcd-3.5":
         peers.ensure()
     with tempfile.TemporaryDirectory() as folder:
-        authority = Authority(folder, asks_clients=False)
-        for name in ("server", "client"):
-            authority.sign(name)
+        authority = Authority(folder, asks_clients=False, signs=["server", "client"])
         with Cluster(kind, 1, ["--auth-token-ttl=2", "--bcrypt-cost=4"], encryption=authority) as cluster:
-            for path, body in [("user/add", {"name": "root", "password": "sésame"}), ("role/add", {"name": "root"}),
-                               ("user/grant", {"user": "root", "role": "root"}), ("enable", {})]:
-                cluster.members[0].gateway.call(f"/v3/auth/{path}", body)
+            cluster.members[0].gateway.enable_authentication("sésame")
             with swift_tests("SynodClientTests.EtcdClientTests", ENDPOINTS=f"https://{cluster.endpoints}", CA=authority.path, USER="root", PASSWORD="sésame") as tests:
                 print(passed(tests))
 
@@ -84,8 +80,7 @@ def test_watches_get_every_change_once_and_locks_have_one_holder_while_members_a
                 victim.signal(signal.SIGSTOP)
                 time.sleep(draw.uniform(1, 10))
             victim.kill()
-            victim.start()
-            cluster.wait_ready()
+            cluster.start(victim)
             strikes += 1
         passed(tests)
         # The allocator needs the first faults to reach its working size.
@@ -116,8 +111,7 @@ def test_a_leader_is_fenced_and_follows_its_file_while_members_are_killed_in_tur
                 for member in cell.members:
                     member.kill()
                     cell.run("put", "/ls/local/greeting", member.name)
-                    member.start()
-                    cell.wait_ready()
+                    cell.start(member)
                     reports(f"{member.name} from (anna|bob)")
                 print(f"{sum('leads' in line for line in anna.lines + bob.lines)} terms")
 

@@ -1,20 +1,18 @@
 """Quotas by prefix, rate limits, and the way out of a full store for ZooKeeper's clients."""
 
 import os
-import subprocess
 
 import pytest
-from harness import places
 from harness.admin import admin, findings
 from harness.cells import Refused, post
+from harness.commands import synod
 from harness.consul import Agents
 from harness.four_apis import APIS, client
 from harness.gateway import GatewayError
 from harness.secured import CONSUL_TOKEN, Mix, Secured
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, free_port, metric, until
 from harness.session import ANYONE, Session
 from harness.zookeeper import four_letters
-from test_store_repair import metric
 
 ROOTS = {"etcd": "/", "zookeeper": "/", "consul": "", "chubby": "/ls/local/"}
 THROTTLED = -127
@@ -153,7 +151,7 @@ def test_a_full_zookeeper_cluster_takes_new_sessions_and_clears_its_alarm_by_its
     ],
 )
 def test_a_limit_that_cannot_take_effect_stops_the_start(flag, message, tmp_path):
-    done = subprocess.run([places.synod(), "serve", flag], cwd=tmp_path, env={}, capture_output=True, text=True, timeout=60)
+    done = synod("serve", flag, cwd=tmp_path, env={})
     assert done.returncode == 1 and message in done.stderr
 
 

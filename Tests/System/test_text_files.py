@@ -1,18 +1,16 @@
 """A file that is not UTF-8, an empty credential and a flag that a file would hide are refused, and leave nothing behind."""
 
 import os
-import subprocess
 
 import pytest
-from harness import places
+from harness.commands import synod
 
 SERVER = 'server = true\nbootstrap_expect = 1\nbind_addr = "127.0.0.1"\n'
 
 
 def refusal(folder, *words, **environment):
     before = sorted(os.listdir(folder))
-    done = subprocess.run([places.synod(), *words], cwd=folder, env={**os.environ, **environment}, stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, errors="replace", timeout=30)
+    done = synod(*words, cwd=folder, env={**os.environ, **environment}, errors="replace", timeout=30)
     assert done.returncode != 0, done.stdout
     assert sorted(os.listdir(folder)) == before
     return done.stdout + done.stderr

@@ -14,6 +14,7 @@ from pathlib import Path
 
 import pytest
 from harness import places
+from harness.commands import run_program
 from harness.report import Skip
 from torture import checkers, clock, damage, health, isolation, wal
 from torture.disk import Disk
@@ -173,11 +174,8 @@ def test_a_flip_changes_one_byte_and_reaches_small_files_and_wal_records(tmp_pat
 def run_torture(folder, *arguments, **environment):
     if not isolation.is_available():
         pytest.skip("this user cannot create namespaces")
-    done = subprocess.run(
-        [sys.executable, "-m", "torture", *arguments, f"--output={folder / 'run'}"],
-        env={**os.environ, **environment, "PYTHONPATH": str(Path(__file__).parent)}, capture_output=True, text=True,
-        timeout=500)
-    assert done.returncode == 0, done.stdout + done.stderr
+    run_program(sys.executable, "-m", "torture", *arguments, f"--output={folder / 'run'}",
+                env={**os.environ, **environment, "PYTHONPATH": str(Path(__file__).parent)}, timeout=500, code=0)
     return (folder / "run/report.md").read_text()
 
 

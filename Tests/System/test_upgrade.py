@@ -20,7 +20,8 @@ import threading
 
 import pytest
 from harness import options
-from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites, make_authority
+from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites
+from harness.certificates import Authority
 from harness.etcdctl import hash_of_all
 from harness.gateway import GatewayError
 from harness.put_load import Load, verify
@@ -38,9 +39,7 @@ pytestmark = pytest.mark.skipif(not EARLIER, reason="SYNOD_TEST_EARLIER_BINARY i
 
 @pytest.fixture(scope="module")
 def authority(tmp_path_factory):
-    made = make_authority(str(tmp_path_factory.mktemp("certificates")))
-    made.sign("member")
-    return made
+    return Authority(str(tmp_path_factory.mktemp("certificates")), signs=["server", "client", "member"])
 
 
 def of_earlier_release(cluster):

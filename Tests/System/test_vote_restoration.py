@@ -2,7 +2,6 @@
 
 import json
 import re
-import shutil
 import subprocess
 import threading
 import time
@@ -13,7 +12,7 @@ from harness.admin import admin
 from harness.certificates import Authority
 from harness.consul import Agents
 from harness.gateway import Gateway, GatewayError, decode, successor
-from harness.servers import Cluster, free_port, until
+from harness.servers import Cluster, free_port, log, until, wipe
 from harness.zookeeper import four_letters
 
 FAST = ["--heartbeat-interval=50", "--election-timeout=500"]
@@ -32,16 +31,6 @@ def health(member):
 def wait_for_full_strength(cluster):
     cluster.wait_ready()
     until(30, lambda: all(health(member) == (3, 3, 0, 1) for member in cluster.members), "the failure tolerance is not 1")
-
-
-def wipe(member):
-    member.kill()
-    shutil.rmtree(member.directory)
-
-
-def log(member):
-    with open(member.log, errors="replace") as file:
-        return file.read()
 
 
 def keys(member):
@@ -170,8 +159,7 @@ def test_a_member_that_was_removed_and_added_joins_with_unchanged_flags():
 
 
 def test_the_days_left_on_a_certificate_follow_its_renewal(tmp_path):
-    authority = Authority(str(tmp_path))
-    authority.sign("client")
+    authority = Authority(str(tmp_path), signs=["client"])
     certificate, _ = authority.sign("server", days=3)
     with Cluster("synod", 1, encryption=authority) as cluster:
         def days(file, kind):

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 from harness.gateway import decode, successor
-from harness.servers import Cluster, Member, until
+from harness.servers import Cluster, Member, log, until
 
 PREFIX = "key/"
 VALUES = [f"acknowledged-value-{number}" for number in range(6)]
@@ -29,10 +29,6 @@ def flip(member, text):
         file.write(bytes([text.encode()[0] ^ 1]))
 
 
-def server_log(member):
-    return Path(member.log).read_text(errors="replace")
-
-
 def wait_for_repair(member):
     def is_repaired():
         metrics = member.gateway.get("/metrics")[1].splitlines()
@@ -43,21 +39,18 @@ def wait_for_repair(member):
 
 def test_damaged_members_repair_each_other_and_vote_again():
     with Cluster("synod", size=3) as cluster:
-        leader = cluster.leader()
-        follower, absent = (member for member in cluster.members if member is not leader)
+        leader, follower, absent = cluster.roles()
         absent.kill()
         put_values(leader)
         follower.kill()
         leader.kill()
         flip(leader, VALUES[2])
         flip(follower, VALUES[-1])
-        for member in cluster.members:
-            member.start()
-        cluster.wait_ready()
+        cluster.start()
         assert values(absent) == VALUES
         wait_for_repair(leader)
         wait_for_repair(follower)
-        assert "the WAL is damaged in" in server_log(leader)
+        assert "the WAL is damaged in" in log(leader)
 
         # The two repaired members are a quorum, and a damaged segment header costs no vote.
         absent.kill()
@@ -68,8 +61,8 @@ def test_damaged_members_repair_each_other_and_vote_again():
         follower.start()
         cluster.wait_ready(members=[leader, follower])
         assert values(follower) == VALUES
-        assert "the segment header cannot be read" in server_log(follower)
-        assert server_log(leader).count("Repairing the WAL") == 1
+        assert "the segment header cannot be read" in log(follower)
+        assert log(leader).count("Repairing the WAL") == 1
 
 
 def test_a_single_server_names_the_damage_and_changes_nothing():
@@ -92,8 +85,7 @@ def grow_with_damage_before_the_joins(cluster, tmp_path):
     assert first.stop() == 0
     (store,) = Path(first.directory).glob("store-*")
     shutil.copytree(store, tmp_path / "store")
-    first.start()
-    cluster.wait_ready()
+    cluster.start(first)
     put_values(first)
     for index in 1, 2:
         cluster.members.append(Member(cluster, index))
@@ -116,8 +108,7 @@ def test_a_first_server_exits_if_the_damage_hides_its_peers_and_rejoins_empty(tm
         assert "its readable data lists no other voter" in first.log_tail(1)
         shutil.rmtree(first.directory)
         first.told = [f"--join=127.0.0.1:{cluster.members[1].peer_port}"]
-        first.start()
-        cluster.wait_ready()
+        cluster.start(first)
         assert values(first) == VALUES
 
 
@@ -144,7 +135,7 @@ def test_a_single_server_refuses_to_start_without_a_last_write_that_was_fsynced(
         for _ in range(2):
             server.start()
             assert server.process.wait(60) == 1
-        assert "its readable data lists no other voter" in server_log(server)
+        assert "its readable data lists no other voter" in log(server)
 
 
 def test_a_single_server_discards_a_last_write_that_may_be_torn():
@@ -155,10 +146,9 @@ def test_a_single_server_discards_a_last_write_that_may_be_torn():
         flip(server, VALUES[-1])
         # After a power failure, the record of the WAL's end can be empty.
         Path(server.directory, "log", "end").write_bytes(b"")
-        server.start()
-        cluster.wait_ready()
+        cluster.start(server)
         assert values(server) == VALUES[:-1]
-        assert "is discarded, because nothing shows that it was fsynced" in server_log(server)
+        assert "is discarded, because nothing shows that it was fsynced" in log(server)
 
 
 @pytest.mark.parametrize("size", [1, 3])
@@ -166,8 +156,7 @@ def test_a_forced_new_cluster_keeps_the_readable_records(size):
     with Cluster("synod", size=size) as cluster:
         survivor = cluster.leader()
         put_values(survivor)
-        for member in cluster.members:
-            member.kill()
+        cluster.kill()
         flip(survivor, VALUES[2])
         for flags in ["--force-new-cluster"], []:
             survivor.flags = flags
@@ -177,4 +166,4 @@ def test_a_forced_new_cluster_keeps_the_readable_records(size):
             assert values(survivor) in (VALUES[:2] + VALUES[3:], VALUES)
             survivor.gateway.put("other", "value", timeout=10)
             survivor.kill()
-        assert "lacks the writes in its unreadable records" in server_log(survivor)
+        assert "lacks the writes in its unreadable records" in log(survivor)

@@ -3,8 +3,7 @@
 from pathlib import Path
 
 from harness.admin import admin, findings
-from harness.servers import Cluster, until
-from test_store_repair import metric
+from harness.servers import Cluster, metric, until
 
 
 def test_the_scrub_reports_a_damaged_record_and_a_restart_repairs_it():

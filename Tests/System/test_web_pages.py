@@ -1,14 +1,10 @@
 """A web page in a real browser cannot use the HTTP ports of a server with default settings, and other clients can."""
 
 import contextlib
-import http.client
-import http.server
 import json
 import os
-import shutil
 import socket
 import subprocess
-import threading
 
 import pytest
 from harness import http2, places
@@ -16,9 +12,11 @@ from harness.browser import Browser
 from harness.certificates import Authority
 from harness.configured_agent import Agent
 from harness.console import b64, with_console
+from harness.report import need
 from harness.secured import Mix, Secured, client_context
 from harness.servers import free_port, until
 from harness.terminal import Terminal
+from harness.web import Website, exchange
 
 SECRET = "not-for-web-pages"
 #: A request that each port serves to other clients.
@@ -34,40 +32,20 @@ REQUESTS = {
 
 
 def send(port, request, body=None, context=None, **headers):
-    link = (http.client.HTTPSConnection("127.0.0.1", port, timeout=30, context=context) if context
-            else http.client.HTTPConnection("127.0.0.1", port, timeout=30))
-    with contextlib.closing(link):
-        link.request(*request.split(), body, headers)
-        reply = link.getresponse()
-        return reply.status, reply.read()
-
-
-class EmptyPage(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.send_response(200)
-        self.send_header("Content-Type", "text/html")
-        self.end_headers()
-        self.wfile.write(b"<!doctype html><title>Another site</title><body>")
-
-    def log_message(self, *_):
-        pass
+    return exchange(port, *request.split(), body, headers, context=context)[:2]
 
 
 @pytest.fixture(scope="module")
 def origin():
     """The origin of another site."""
-    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), EmptyPage) as site:
-        threading.Thread(target=site.serve_forever, daemon=True).start()
+    with Website("<!doctype html><title>Another site</title><body>", {"Content-Type": "text/html"}) as site:
         yield f"http://page.example:{site.server_port}"
-        site.shutdown()
 
 
 @pytest.fixture(scope="module")
 def browser():
-    if not shutil.which("chromium"):
-        pytest.skip("chromium is not installed")
     rules = "MAP page.example 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"
-    with contextlib.closing(Browser(shutil.which("chromium"), [f"--host-resolver-rules={rules}", "--no-proxy-server"])) as page:
+    with contextlib.closing(Browser(need("chromium"), [f"--host-resolver-rules={rules}", "--no-proxy-server"])) as page:
         yield page
 
 
@@ -164,8 +142,7 @@ def test_other_clients_are_served_under_the_names_of_the_server(ports):
 
 
 def test_http2_follows_the_same_rule(ports):
-    if not shutil.which("curl"):
-        pytest.skip("curl is not installed")
+    need("curl")
     for header, status in [("Accept: */*", "200"), ("Origin: null", "403"), ("Host: page.example", "421")]:
         done = subprocess.run(["curl", "-s", "--http2-prior-knowledge", "-o", os.devnull, "-w", "%{http_code}", "-H", header,
                                f"http://127.0.0.1:{ports['etcd']}/version"], capture_output=True, text=True, timeout=30)
@@ -173,9 +150,7 @@ def test_http2_follows_the_same_rule(ports):
 
 
 def test_any_name_is_served_with_tls_and_on_a_unix_socket(tmp_path):
-    authority = Authority(str(tmp_path))
-    for name in ("server", "client"):
-        authority.sign(name)
+    authority = Authority(str(tmp_path), signs=["server", "client"])
     server = Secured(Mix("certificates", consul="certificates", chubby="certificates"), authority)
     server.members[0].flags.append(f"--listen-client-urls=https://{server.members[0].endpoint},unix://{tmp_path}/http")
     with server:

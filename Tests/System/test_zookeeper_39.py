@@ -16,11 +16,6 @@ SUPER_DIGEST = "super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).dige
 PRIVATE = [(31, ("digest", "ann:" + base64.b64encode(hashlib.sha1(b"ann:word").digest()).decode()))]
 
 
-def reply(session, name, *values):
-    session.connection.write(session.connection.request(name, values)[1])
-    return session.connection.receive()
-
-
 @pytest.fixture(scope="module")
 def address():
     with zookeeper.start("synod-cfg", settings={"4lw.commands.whitelist": "mntr,ruok"}) as cluster:
@@ -32,23 +27,23 @@ def test_events_carry_the_zxid_of_their_change(address):
         writer.create("/events")
         watcher.ask("getChildren", "/events", True)
         watcher.ask("addWatch", "/events", 1)
-        created = reply(writer, "create", "/events/a", b"", ANYONE, 0).zxid
-        changed = reply(writer, "setData", "/events/a", b"x", -1).zxid
+        created = writer.connection.ask("create", "/events/a", b"", ANYONE, 0).zxid
+        changed = writer.connection.ask("setData", "/events/a", b"x", -1).zxid
         assert [watcher.connection.receive()[:2] for _ in range(3)] == [(-1, created), (-1, created), (-1, changed)]
 
 
 def test_exists_needs_read_permission_and_sets_no_watch_without_it(address):
     with Session(address) as session:
         session.ask("create", "/private", b"", PRIVATE, 0)
-        assert reply(session, "exists", "/private", True).error == NO_AUTH
-        assert reply(session, "checkWatches", "/private", 3).error == -121
+        assert session.connection.ask("exists", "/private", True).error == NO_AUTH
+        assert session.connection.ask("checkWatches", "/private", 3).error == -121
         session.ask("auth", 0, "digest", b"ann:word")
         assert session.stat("/private")
 
 
 def events_until_reply(session, name, *values):
     """The paths of the events that arrive before the response to this request."""
-    paths, received = [], reply(session, name, *values)
+    paths, received = [], session.connection.ask(name, *values)
     while received.xid == -1:
         paths.append(received.body[12:].decode())
         received = session.connection.receive()
@@ -71,24 +66,24 @@ def test_watches_tell_only_what_the_client_may_read(address, may_read):
                 (([top], [], [], [], []), [top]), (([], [top], [], [], []), [top]), (([], [], [top], [], []), [top]),
                 (([], [], [], [top], []), [top, top]), (([], [], [], [], [top]), [top, f"{top}/old"])]:
             assert events_until_reply(watcher, "setWatches2", 0, *watches) == (told if may_read else [])
-            reply(watcher, "removeWatches", top, 3)
+            watcher.connection.ask("removeWatches", top, 3)
 
         watcher.ask("addWatch", top, 0)
-        zxid = reply(owner, "create", f"{top}/open", b"", ANYONE, 0).zxid
+        zxid = owner.connection.ask("create", f"{top}/open", b"", ANYONE, 0).zxid
         assert events_until_reply(watcher, "sync", top) == ([top] if may_read else [])
         watcher.ask("removeWatches", top, 3)
 
         watcher.ask("setWatches", zxid, [top], [], [])
         owner.ask("setData", top, b"x", -1)
         assert events_until_reply(watcher, "sync", top) == ([top] if may_read else [])
-        assert (reply(watcher, "checkWatches", top, 2).error == 0) != may_read
+        assert (watcher.connection.ask("checkWatches", top, 2).error == 0) != may_read
 
 
 def test_delete_container_needs_delete_permission(address):
     with Session(address) as session:
         session.ask("create", "/append-only", b"", [(5, ("world", "anyone"))], 0)
         session.create("/append-only/a")
-        assert reply(session, "deleteContainer", "/append-only/a").error == NO_AUTH
+        assert session.connection.ask("deleteContainer", "/append-only/a").error == NO_AUTH
 
 
 def test_srvr_needs_no_entry_in_the_whitelist(address):
@@ -106,7 +101,7 @@ def test_skip_acl_opens_znodes_but_not_a_cluster_with_another_secured_api(other_
         assert session.ask("getData", "/private", False)["data"] == b"x"
         session.ask("setACL", "/zookeeper/config", [(31, ("ip", "127.0.0.1"))], -1)
         # Removing a server that does not exist changes nothing.
-        assert reply(session, "reconfig", None, "9", None, -1).error == (NO_AUTH if other_api else 0)
+        assert session.connection.ask("reconfig", None, "9", None, -1).error == (NO_AUTH if other_api else 0)
 
 
 def snapshot(member, authorization="digest any:body", query=""):
@@ -133,7 +128,7 @@ def saved():
         session.ask("create", "/a/ephemeral", b"e", ANYONE, 1)
         session.ask("createContainer", "/a/container", b"", ANYONE, 4)
         session.ask("createTTL", "/a/timed", b"", ANYONE, 5, 3_600_000)
-        zxid = reply(session, "setACL", "/a", ANYONE, -1).zxid
+        zxid = session.connection.ask("setACL", "/a", ANYONE, -1).zxid
         status, body, headers = snapshot(cluster.members[0], f"digest {SUPERUSER}")
         assert status == 200 and int(headers["last_zxid"], 16) == zxid and int(headers["snapshot_size"]) == len(body)
         return body, zxid, contents(cluster.members[0].address)

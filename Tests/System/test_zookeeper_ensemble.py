@@ -1,5 +1,6 @@
 """Ensembles of ZooKeeper's clients that change, and members without a quorum, as kazoo and zkCli see them."""
 
+import contextlib
 import shutil
 import threading
 import time
@@ -7,7 +8,7 @@ import time
 import pytest
 from harness import zookeeper as servers
 from harness.ensembles import AUTHORITY, KIND, SUPER, ensemble, find_kazoo
-from harness.servers import until
+from harness.servers import until, wipe
 from zookeeper.tool import Tool
 
 
@@ -50,21 +51,13 @@ def test_a_member_without_a_quorum_serves_read_only_clients(kind):
         until(20, lambda: reader.client_state == KeeperState.CONNECTED_RO, "the reader finds the one that is left")
         took = time.monotonic() - since
         assert reader.get("/kept")[0] == b"1" and reader.exists("/mine"), "it reads what was there"
-        try:
+        with pytest.raises(NotReadOnlyCallError):
             reader.create("/new", b"")
-            raise AssertionError("something was written without a quorum")
-        except NotReadOnlyCallError:
-            pass
         assert servers.four_letters(left.address, "isro") == "ro", "isro"
         assert mode(left) == "read-only"
         stranger = client(left.address)
-        try:
+        with contextlib.closing(stranger), pytest.raises(KazooTimeoutError):
             stranger.start(timeout=3)
-            raise AssertionError("who wants to write was accepted")
-        except KazooTimeoutError:
-            pass
-        finally:
-            stranger.close()
         cluster.members[1].start()
         until(40, lambda: reader.client_state == KeeperState.CONNECTED, "the reader can write again")
         reader.create("/new", b"")
@@ -112,11 +105,11 @@ def test_a_fourth_member_joins_and_leaves_by_reconfig(kind):
     from kazoo.exceptions import BadArgumentsError, BadVersionError, NoAuthError
     cluster = ensemble(kind, 4, reconfigEnabled="true")
     new, first = cluster.members[3], cluster.members[:3]
-    for member in first:
-        member.listed = first
-    for member in first:
-        member.start()
-    try:
+    with contextlib.ExitStack() as stack:
+        stack.push(cluster)
+        for member in first:
+            member.listed = first
+            member.start()
         cluster.wait_ready(members=first)
         new.start()
         if kind != "apache":
@@ -129,11 +122,8 @@ def test_a_fourth_member_joins_and_leaves_by_reconfig(kind):
         stranger.create("/kept", b"1")
 
         def refused(error, who, **change):
-            try:
+            with pytest.raises(error):
                 who.reconfig(**{"joining": None, "leaving": None, "new_members": None, **change})
-                raise AssertionError(f"{change} was accepted")
-            except error:
-                pass
 
         refused(NoAuthError, stranger, joining=new.line)
         refused(BadArgumentsError, stranger, joining="some thing")
@@ -198,11 +188,6 @@ def test_a_fourth_member_joins_and_leaves_by_reconfig(kind):
         for each in (one, stranger):
             each.stop()
         print(f"took {took:.1f} s to join")
-    except BaseException:
-        cluster.__exit__(True, None, None)
-        raise
-    finally:
-        cluster.__exit__(None, None, None)
 
 
 def test_a_member_that_lost_its_disk_is_replaced(kind):
@@ -213,8 +198,7 @@ def test_a_member_that_lost_its_disk_is_replaced(kind):
         one = client(first.address, **AUTHORITY)
         one.start()
         one.create("/kept", b"1")
-        lost.kill()
-        shutil.rmtree(lost.directory)
+        wipe(lost)
         lost.start()
         cluster.wait_ready(members=[first])
         if kind != "apache":
@@ -241,8 +225,7 @@ def test_removed_members_stop_and_the_others_go_on(kind):
         pytest.skip("Apache's servers do not stop when they are removed")
     with ensemble(kind, 5, reconfigEnabled="true") as cluster:
         cluster.wait_ready()
-        leader = cluster.leader()
-        first, second, *leavers = [member for member in cluster.members if member is not leader]
+        leader, first, second, *leavers = cluster.roles()
         clients = [client(member.address, **AUTHORITY) for member in (first, second)]
         for one in clients:
             one.start()

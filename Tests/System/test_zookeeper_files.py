@@ -23,8 +23,7 @@ def ask(address, operation, *values):
     client = Connection(address)
     client.handshake()
     name, *values = complete(operation, *values)
-    client.write(client.request(name, values)[1])
-    error = client.receive().error
+    error = client.ask(name, *values).error
     client.close()
     return error
 
@@ -71,8 +70,7 @@ def test_a_member_without_a_quorum_says_that_it_does_not_serve():
         lines = [f"server.{member.index + 1}=127.0.0.1:{member.peer_port}:" for member in cluster.members]
         # A member is known by its name once it has published it.
         until(20, lambda: all(line in servers.four_letters(one.address, "conf") for line in lines), "members keep their numbers")
-        for member in cluster.members:
-            member.kill()
+        cluster.kill()
         one.start()
         started = time.monotonic()
         until(5, lambda: servers.four_letters(one.address, "ruok") == "imok", "it is asked before it serves")

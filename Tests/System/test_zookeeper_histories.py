@@ -11,12 +11,12 @@ import bisect
 import json
 import os
 import random
-import subprocess
 import threading
 import time
 
 import pytest
-from harness import places, zookeeper
+from harness import zookeeper
+from harness.commands import synod
 from harness.gateway import encode
 from harness.leaders import Leaders
 from harness.many_clients import Client, Loop
@@ -50,8 +50,7 @@ class History:
         path = os.path.join(directory, "history.json")
         with open(path, "w") as file:
             file.writelines(json.dumps(event) + "\n" for event in self.events)
-        done = subprocess.run(
-            [places.synod(), "linearizable", "--model", "kv", path], capture_output=True, text=True, timeout=120)
+        done = synod("linearizable", "--model", "kv", path, timeout=120)
         assert done.returncode in (0, 1), f"no verdict: {done.stdout}{done.stderr}"
         return done.returncode == 0, done.stdout
 

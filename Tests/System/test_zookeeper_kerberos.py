@@ -7,14 +7,14 @@ import os
 import pathlib
 import shutil
 import ssl
-import subprocess
 import time
 import urllib.request
 
 import pytest
 from harness import kdc as kerberos
-from harness import migration, places, zookeeper
+from harness import migration, zookeeper
 from harness.certificates import Authority
+from harness.commands import synod
 from harness.kdc import CHEAP_JVM, OTHER_REALM, PATIENCE, REALM, SERVICE
 from harness.servers import until
 from harness.session import Session
@@ -140,8 +140,7 @@ def test_a_request_behind_the_last_token_runs_as_the_principal_whatever_id_the_c
 
 def refuse(member, token, cause, session=None):
     with contextlib.closing((session or Session(member.address)).connection) as connection:
-        connection.write(connection.request("sasl", (token,))[1])
-        assert connection.receive().error == -115
+        assert connection.ask("sasl", token).error == -115
     wait_for_log(member, cause)
 
 
@@ -206,8 +205,7 @@ def test_a_server_with_unusable_credentials_names_the_cause_and_exits(kdc, autho
         (tmp_path / "jaas").write_text(kdc.section("Server", **section))
         lines = {"dataDir": "data", "clientPort": 0, "java.security.auth.login.config": "jaas", **settings}
         (tmp_path / "zoo.cfg").write_text("".join(f"{name}={value}\n" for name, value in lines.items()))
-        done = subprocess.run(
-            [places.synod(), "zookeeper", "zoo.cfg"], cwd=tmp_path, capture_output=True, text=True, timeout=PATIENCE)
+        done = synod("zookeeper", "zoo.cfg", cwd=tmp_path, timeout=PATIENCE)
         assert done.returncode == 1 and cause in done.stderr and SECRET not in done.stderr, done
 
 
@@ -249,8 +247,7 @@ def test_sessions_survive_new_tickets_a_new_keytab_a_stopped_kdc_and_the_loss_of
         leader.kill()
         check()
         assert "SUSPENDED" in client.states
-        leader.start()
-        cluster.wait_ready()
+        cluster.start(leader)
         kdc.stop()
         stack.callback(kdc.start)
         check()
@@ -283,8 +280,7 @@ def test_reconfig_adds_a_server_with_the_quorum_password_and_a_wrong_one_is_name
         cluster.members.append(new)
         new.is_observer = True
         session.ask("reconfig", new.line, None, None, -1)
-        new.start()
-        cluster.wait_ready()
+        cluster.start(new)
         (tmp_path / "wrong").write_text("".join(DIGEST_QUORUM).replace(SECRET, SECRET + "x"))
         cluster.settings["java.security.auth.login.config"] = tmp_path / "wrong"
         restart(new)

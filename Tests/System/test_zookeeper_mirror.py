@@ -4,8 +4,7 @@ import pytest
 from harness.four_apis import client
 from harness.gateway import GatewayError, encode
 from harness.secured import Mix, Secured
-from harness.servers import until
-from test_rollback import server_log
+from harness.servers import log, until
 
 
 def test_the_mirror_waits_for_an_empty_prefix_and_then_refuses_writes():
@@ -15,14 +14,13 @@ def test_the_mirror_waits_for_an_empty_prefix_and_then_refuses_writes():
 
         def restart():
             member.stop()
-            member.start()
-            cluster.wait_ready()
+            cluster.start(member)
 
         client("zookeeper", member).create("app", {})
         gateway.put("/zk/app", "mine")
         member.flags.append("--zookeeper-mirror=/zk")
         restart()
-        until(30, lambda: "not starting the mirror" in server_log(member), "the existing key is not reported")
+        until(30, lambda: "not starting the mirror" in log(member), "the existing key is not reported")
         assert gateway.range("/zk/app")["kvs"][0]["value"] == encode("mine")
         gateway.delete("/zk/app")
         restart()

@@ -44,8 +44,7 @@ class Pod:
         """The error code and the new configuration. The session timeout is that of the operator's tool."""
         connection = Connection(self.address)
         connection.handshake(timeout=3000)
-        connection.write(connection.request("reconfig", (joining, leaving, None, -1))[1])
-        reply = connection.receive()
+        reply = connection.ask("reconfig", joining, leaving, None, -1)
         connection.close()
         return reply.error, reply.body[4 : 4 + int.from_bytes(reply.body[:4], "big")].decode()
 

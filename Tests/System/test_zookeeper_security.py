@@ -13,7 +13,7 @@ from unittest import mock
 import pytest
 from harness import zookeeper as servers
 from harness.certificates import Authority
-from harness.ensembles import KAZOO_WITH_SASL, KIND, find_kazoo
+from harness.ensembles import KAZOO_WITH_SASL, KIND, find_kazoo, started
 from harness.handshakes import disturb
 from harness.options import seed
 from harness.servers import free_port, until
@@ -79,7 +79,6 @@ class Place:
         connection.socket = self.context(name).wrap_socket(connection.socket, server_hostname="localhost")
         return connection
 
-    @contextlib.contextmanager
     def kazoo(self, address, name=None, user=None, password=None):
         from kazoo.client import KazooClient
 
@@ -89,13 +88,7 @@ class Place:
                        "keyfile": self.path(f"{name}.key")}
         if user:
             options["sasl_options"] = {"mechanism": "DIGEST-MD5", "username": user, "password": password}
-        client = KazooClient(address, timeout=10, **options)
-        try:
-            client.start(10)
-            yield client
-        finally:
-            client.stop()
-            client.close()
+        return started(KazooClient(address, timeout=10, **options), 10)
 
 
 @pytest.fixture(scope="module")
@@ -120,14 +113,9 @@ def server_logs(member):
 
 def who(connection):
     """{scheme: id} as whom the server knows the client."""
-    reply = ask(connection, "whoAmI")
+    reply = connection.ask("whoAmI")
     assert reply.error == 0, f"whoAmI: {reply.error}"
     return {user["scheme"]: user["user"] for user in decode_response("whoAmI", reply.body)[0]["users"]}
-
-
-def ask(connection, name, *values):
-    connection.write(connection.request(name, values)[1])
-    return connection.receive()
 
 
 def is_refused(connect):
@@ -146,11 +134,8 @@ def test_a_certificate_identifies_the_client(place, member):
     with place.kazoo(member.secure, "ann") as ann, place.kazoo(member.secure, "bob") as bob:
         ann.create("/ann", b"mine", [make_acl("x509", "CN=ann", all=True)])
         assert ann.get("/ann")[0] == b"mine", "who is named may read"
-        try:
+        with pytest.raises(NoAuthError):
             bob.get("/ann")
-            raise AssertionError("another may read as well")
-        except NoAuthError:
-            pass
         # Longer than a record of TLS.
         ann.set("/ann", bytes(300_000))
         assert ann.get("/ann")[0] == bytes(300_000), "a long value comes back"
@@ -204,11 +189,8 @@ def test_a_sasl_password_identifies_the_client(place, member):
     with place.kazoo(member.address, user="ann", password="secret") as ann, place.kazoo(member.address) as other:
         ann.create("/sasl", b"mine", [make_acl("sasl", "ann", all=True)])
         assert ann.get("/sasl")[0] == b"mine", "who is named may read"
-        try:
+        with pytest.raises(NoAuthError):
             other.get("/sasl")
-            raise AssertionError("another may read as well")
-        except NoAuthError:
-            pass
         with place.kazoo(member.address, user="boss", password="mighty") as boss:
             assert boss.get("/sasl")[0] == b"mine", "the super user may read"
     for user, password in (("ann", "wrong"), ("nobody", "secret")):
@@ -276,24 +258,21 @@ def test_one_port_serves_plain_and_tls_connections(place):
         assert who(ann)["x509"] == "CN=ann", f"{who(ann)}"
         for connection in (Connection(member.address), place.connect(member.address)):
             connection.handshake()
-            assert ask(connection, "getData", "/", False).error == SASL_REQUIRED, "who has proven nothing is refused"
+            assert connection.ask("getData", "/", False).error == SASL_REQUIRED, "who has proven nothing is refused"
             until_closed(connection)
         with place.kazoo(member.address, user="ann", password="secret") as client:
             assert "zookeeper" in client.get_children("/"), "who knows a password is served"
         # Who has to prove something and fails hears the same error.
         connection = Connection(member.address)
         connection.handshake()
-        assert ask(connection, "sasl", b"").error == 0, "a challenge"
-        assert ask(connection, "sasl", b"nonsense").error == SASL_REQUIRED, "the error"
+        assert connection.ask("sasl", b"").error == 0, "a challenge"
+        assert connection.ask("sasl", b"nonsense").error == SASL_REQUIRED, "the error"
         until_closed(connection)
 
 
 def until_closed(connection):
-    try:
+    with pytest.raises((Closed, ConnectionError)):
         connection.receive()
-        raise AssertionError("the connection stays open")
-    except (Closed, ConnectionError):
-        pass
 
 
 def test_bad_handshakes_leave_the_server_as_it_was(place, member):

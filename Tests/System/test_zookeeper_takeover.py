@@ -4,15 +4,15 @@ import contextlib
 import logging
 import shutil
 import struct
-import subprocess
 from pathlib import Path
 
 import pytest
 from harness import places
 from harness import zookeeper as servers
-from harness.ensembles import AUTHORITY, DIGEST, ensemble, find_kazoo
+from harness.commands import synod
+from harness.ensembles import AUTHORITY, DIGEST, ensemble, find_kazoo, started
 from harness.membership import says
-from harness.servers import until
+from harness.servers import log, until
 from harness.session import ANYONE, Closed, Connection, Session
 
 SETTINGS = {"admin.enableServer": "false", "enforceQuota": "true", "DigestAuthenticationProvider.superDigest": DIGEST}
@@ -24,21 +24,11 @@ def quiet_kazoo(caplog):
     caplog.set_level(logging.CRITICAL, logger="kazoo")
 
 
-def synod(*arguments):
-    return subprocess.run([places.synod(), *map(str, arguments)], capture_output=True, text=True, timeout=120)
-
-
-@contextlib.contextmanager
 def connected(addresses, **options):
     find_kazoo()
     from kazoo.client import KazooClient
-    client = KazooClient(hosts=addresses, timeout=40, connection_retry={"max_tries": 1000, "max_delay": 0.2}, **options)
-    client.start(30)
-    try:
-        yield client
-    finally:
-        client.stop()
-        client.close()
+    retry = {"max_tries": 1000, "max_delay": 0.2}
+    return started(KazooClient(hosts=addresses, timeout=40, connection_retry=retry, **options), 30)
 
 
 def everything(client):
@@ -100,18 +90,14 @@ def test_an_apache_ensemble_is_replaced_under_its_clients():
         silent = Session(leader.address)
         silent.ask("create", "/queue/n-0000000001/silent", b"", ANYONE, 1)
         del before["/queue/n-0000000001"]
-        for member in cluster.members:
-            member.kill()
+        cluster.kill()
 
         become_synod(cluster)
         leader.start()
         assert leader.process.wait(30) == 1 and "synod restore COPY --zoo-cfg" in leader.log_tail(1), leader.log_tail(1)
         for member in cluster.members:
-            done = synod("restore", leader.directory, f"--zoo-cfg={cluster.directory}/{member.name}.cfg")
-            assert done.returncode == 0, done.stderr
-        for member in cluster.members:
-            member.start()
-        cluster.wait_ready()
+            synod("restore", leader.directory, f"--zoo-cfg={cluster.directory}/{member.name}.cfg", code=0, timeout=120)
+        cluster.start()
         until(30, lambda: all(each.connected for each in clients), "the clients do not come back")
         assert [each.client_id for each in clients] == sessions, "they have other sessions"
         assert client.exists("/queue/n-0000000001/silent", watch=heard.append), "a session has ended before its time"
@@ -150,7 +136,7 @@ def test_a_single_server_takes_over_its_data_and_damaged_files_are_skipped_or_re
             for log in logs.glob("version-2/log.*"):
                 (copy / log.name).write_bytes(log.read_bytes()[:1 << 20])
             damage(*(sorted(copy.glob(f"{kind}.*"), key=lambda file: int(file.name.split(".")[1], 16)) for kind in ("snapshot", "log")))
-            done = synod("restore", copy, f"--data-dir={copy}/new")
+            done = synod("restore", copy, f"--data-dir={copy}/new", timeout=120)
             assert (done.returncode == 0) == (copy / "new").exists(), f"a directory is left: {done}"
             return done
 
@@ -176,8 +162,7 @@ def test_a_single_server_takes_over_its_data_and_damaged_files_are_skipped_or_re
             assert done.returncode == 1 and words in done.stderr, f"{words}: {done}"
 
         become_synod(cluster)
-        member.start()
-        cluster.wait_ready()
+        cluster.start(member)
         until(30, lambda: client.connected, "the client does not come back")
         assert everything(client) == before, "the nodes differ"
 
@@ -187,14 +172,12 @@ def test_a_client_from_after_a_restored_backup_starts_a_new_session():
     with ensemble("synod-cfg", 1, **SETTINGS) as cluster, connected(cluster.addresses) as client:
         member, file = cluster.members[0], Path(cluster.directory, "backup")
         client.create("/kept")
-        done = synod("backup", file, f"--data-dir={member.directory}/synod")
-        assert done.returncode == 0, done.stderr
+        synod("backup", file, f"--data-dir={member.directory}/synod", code=0, timeout=120)
         client.create("/later")
         session = client.client_id
         member.kill()
         shutil.rmtree(f"{member.directory}/synod")
-        done = synod("restore", file, f"--zoo-cfg={cluster.directory}/{member.name}.cfg")
-        assert done.returncode == 0, done.stderr
+        synod("restore", file, f"--zoo-cfg={cluster.directory}/{member.name}.cfg", code=0, timeout=120)
         member.start()
         until(30, lambda: client.client_id not in (None, session), "the client is not told that its session is over")
         assert client.exists("/kept") and not client.exists("/later"), "the tree is not that of the backup"
@@ -262,6 +245,6 @@ def test_the_log_says_what_becomes_of_clients():
             with contextlib.suppress(Closed):
                 Connection(member.address).handshake()
         says(member, "more messages about refused connections")
-        assert Path(member.log).read_text().count("too many connections") == 10, "the lines are not folded"
+        assert log(member).count("too many connections") == 10, "the lines are not folded"
         for connection in kept:
             connection.close()

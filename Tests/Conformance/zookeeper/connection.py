@@ -52,6 +52,11 @@ class Connection:
             xid = self.xid
         return xid, frame(struct.pack(">ii", xid, OPERATIONS[name][0]) + encode_request(name, values))
 
+    def ask(self, name, *values):
+        """Sends a request, and returns the next reply or event."""
+        self.write(self.request(name, values)[1])
+        return self.receive()
+
     def write(self, data):
         try:
             self.socket.sendall(data)

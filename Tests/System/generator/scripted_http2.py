@@ -2,18 +2,11 @@
 
 import struct
 
+from harness.http2 import frame, literal
 from harness.report import expect
 
 from .command import fail, refused, succeed
 from .scripted import Server
-
-
-def frame(kind, flags, stream, payload=b""):
-    return struct.pack(">I", len(payload))[1:] + bytes([kind, flags]) + struct.pack(">I", stream) + payload
-
-
-def literal(name, value):
-    return b"\0" + bytes([len(name)]) + name + bytes([len(value)]) + value
 
 
 def setting(number, value):

@@ -4,15 +4,12 @@ import json
 import subprocess
 from typing import Any
 
-from . import places
+from .commands import synod
 from .servers import Member
 
 
 def run(*words: str, code: int | None = 0) -> subprocess.CompletedProcess[str]:
-    done = subprocess.run(
-        [places.synod(), "admin", *words], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=120)
-    assert code is None or done.returncode == code, done
-    return done
+    return synod("admin", *words, code=code, timeout=120)
 
 
 def admin(member: Member, *words: str, code: int | None = 0) -> Any:
@@ -26,3 +23,7 @@ def refusal(member: Member, *words: str, code: int = 1) -> str:
 
 def findings(member: Member) -> list[tuple[str, str]]:
     return [(each["severity"], each["check"]) for each in admin(member, "doctor", code=None)["findings"]]
+
+
+def roles(member: Member) -> dict[str, str]:
+    return {each["name"]: each["role"] for each in admin(member, "status", code=None)["members"]}

@@ -1,6 +1,5 @@
 """Evaluates the shipped alert rules with promtool, on metrics that are scraped from real members."""
 
-import contextlib
 import http.client
 import json
 import re
@@ -10,6 +9,7 @@ import time
 from pathlib import Path
 
 from . import places
+from .web import exchange
 
 RULES = Path(places.ROOT, "Packaging/alerts.yaml")
 Samples = dict[str, float]
@@ -18,9 +18,7 @@ Samples = dict[str, float]
 def scrape(endpoint: str) -> Samples:
     """The samples that the rules use, and `up` as Prometheus adds it."""
     try:
-        with contextlib.closing(http.client.HTTPConnection(endpoint, timeout=5)) as connection:
-            connection.request("GET", "/metrics")
-            page = connection.getresponse().read().decode()
+        page = exchange(endpoint, "GET", "/metrics", timeout=5).body.decode()
     except (OSError, http.client.HTTPException):
         return {"up": 0}
     used = set(re.findall(r"\w+", RULES.read_text()))

@@ -1,10 +1,9 @@
 """Writes to each API of a `Secured` cluster, with credentials only where the API is secured."""
 
 import json
-import subprocess
 
 from . import places
-from .certificates import Authority
+from .commands import run_program
 from .gateway import encode
 from .http2 import CallError
 from .large_puts import put_large
@@ -17,13 +16,6 @@ from .session import Session
 MIXES = [Mix(etcd="users"), Mix(zookeeper="superuser"), Mix(consul="deny"), Mix(chubby="certificates")]
 QUOTA_BYTES = 16 << 20
 FILL_VALUE = "v" * 200_000
-
-
-def make_authority(folder):
-    authority = Authority(folder)
-    for name in ("server", "client"):
-        authority.sign(name)
-    return authority
 
 
 class APIWrites:
@@ -55,10 +47,8 @@ class APIWrites:
         endpoints = ",".join(f"127.0.0.1:{member.ports['chubby']}" for member in self.cluster.members)
         command = [places.synod(), "chubby", verb, f"--endpoints={endpoints}"]
         if self.cluster.mix.chubby != "open":
-            file = self.cluster.authority.file
-            command += [f"--cacert={self.cluster.authority.path}", f"--cert={file('client.pem')}", f"--key={file('client.key')}"]
-        done = subprocess.run([*command, f"/ls/local/{name}", *words], capture_output=True, text=True, timeout=120, check=False)
-        expect(done.returncode == 0, f"chubby {verb} {name}: {done.stderr}")
+            command += self.cluster.authority.client_flags("client")
+        done = run_program(*command, f"/ls/local/{name}", *words, timeout=120, code=0)
         return done.stdout.strip()
 
     def write_to_all(self, member):

@@ -1,32 +1,33 @@
 """Fills a cluster with etcd data of every kind, restores its backups, and reads the data back."""
 
 import os
-import subprocess
 
-from . import places
+from .commands import synod
 from .gateway import encode
 from .report import expect
+from .servers import Cluster
 
 CLEAN = {name: value for name, value in os.environ.items() if not name.startswith(("SYNOD_", "ETCD_"))}
 LEASES = {4711: 60, 4712: 3600, 4713: 100_000}
 
 
-def run(*arguments, cwd=None, timeout=60, **more):
-    return subprocess.run(
-        [places.synod(), *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=timeout,
-        env=CLEAN, cwd=cwd, **more)
+def run(*arguments, **options):
+    return synod(*arguments, env=CLEAN, **options)
 
 
 def restore(path, cluster, *flags):
     """Restores to every member of a cluster that has not been started, with the history of the backup."""
-    initial = ",".join(f"{member.name}={member.peer_url}" for member in cluster.members)
     if not any(flag.startswith(("--bump-revision", "--mark-compacted")) for flag in flags):
         flags = (*flags, "--keep-revisions")
     for member in cluster.members:
-        done = run(
-            "restore", path, f"--data-dir={member.directory}", f"--name={member.name}", f"--initial-cluster={initial}",
-            f"--initial-advertise-peer-urls={member.peer_url}", f"--initial-cluster-token={cluster.directory}", *flags)
-        expect(done.returncode == 0, f"restore: {done.stderr}")
+        run("restore", path, *member.restore_flags, *flags, code=0)
+
+
+def restored(path, size, *flags):
+    """A new cluster with the backup's data, which starts in its `with` statement."""
+    cluster = Cluster("synod", size)
+    restore(path, cluster, *flags)
+    return cluster
 
 
 def rows(member, revision):

@@ -1,16 +1,19 @@
 """Members that serve a cell, and a plain client of it that speaks JSON."""
 
 import base64
-import http.client
+import contextlib
 import json
 import os
 import ssl
-import subprocess
+from collections.abc import Iterator
 from typing import Any
 
 from . import places
+from .commands import run_program
 from .report import expect
 from .servers import Cluster, Member, free_port
+from .terminal import Terminal
+from .web import exchange
 
 SERVICE = "/synod.chubby.v1.Cell/"
 
@@ -39,10 +42,18 @@ class Cell(Cluster):
 
     def run(self, verb: str, *words: str, at: str = "", code: int = 0, given: bytes = b"", **variables: str) -> str:
         """What the command prints: its output where it is to end well, its errors otherwise."""
-        done = subprocess.run(
-            self.command(verb, *words, at=at), input=given, capture_output=True, timeout=120, env={**os.environ, **variables})
-        expect(done.returncode == code, f"{verb} {words}: {done}")
+        done = run_program(*self.command(verb, *words, at=at), input=given, timeout=120, env={**os.environ, **variables},
+                           text=False, code=code)
         return (done.stderr if code else done.stdout).decode(errors="surrogateescape")
+
+
+@contextlib.contextmanager
+def running_proxy(endpoints: str, *flags: str, serves: str = "") -> Iterator[str]:
+    """Yields the address of a `synod proxy` once it says that it serves."""
+    address = f"127.0.0.1:{free_port()}"
+    with Terminal(None, places.synod(), "proxy", f"--endpoints={endpoints}", f"--listen={address}", *flags) as proxy:
+        proxy.wait(f"^Serving {serves}")
+        yield address
 
 
 class Refused(Exception):
@@ -52,18 +63,11 @@ class Refused(Exception):
 
 
 def post(address: str, method: str, body: Any, context: ssl.SSLContext | None = None, timeout: float = 60) -> dict[str, Any]:
-    host, port = address.rsplit(":", 1)
-    link = (http.client.HTTPSConnection(host, int(port), timeout=timeout, context=context) if context
-            else http.client.HTTPConnection(host, int(port), timeout=timeout))
-    try:
-        link.request("POST", SERVICE + method, body if isinstance(body, bytes) else json.dumps(body))
-        reply = link.getresponse()
-        answer = json.loads(reply.read())
-    finally:
-        link.close()
+    content = body if isinstance(body, bytes) else json.dumps(body)
+    reply = exchange(address, "POST", SERVICE + method, content, timeout=timeout, context=context)
     if reply.status != 200:
-        raise Refused(reply.status, answer)
-    return answer
+        raise Refused(reply.status, reply.json)
+    return reply.json
 
 
 class PlainSession:

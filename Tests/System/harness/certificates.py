@@ -1,23 +1,23 @@
 """Certificates for a test, signed by OpenSSL's command line in a folder of the test's own."""
 
 import os
-import shutil
 import ssl
-import subprocess
 
-from .report import Skip
+from .commands import run_program
+from .report import need
 
 NAMES = "subjectAltName=DNS:localhost,IP:127.0.0.1"
 
 
 class Authority:
-    """Its own certificate is `NAME.pem` in the folder."""
+    """Its own certificate is `NAME.pem` in the folder. It signs a certificate for each name in `signs`."""
 
-    def __init__(self, folder, name="authority", asks_clients=True):
-        if not shutil.which("openssl"):
-            raise Skip("openssl is not on this machine")
+    def __init__(self, folder, name="authority", asks_clients=True, signs=()):
+        need("openssl")
         self.folder, self.name, self.asks_clients = folder, name, asks_clients
         self._openssl("req", "-x509", *self._key(name), "-days", "30", "-out", f"{name}.pem", "-subj", f"/CN={name}")
+        for certificate in signs:
+            self.sign(certificate)
 
     def file(self, name):
         return os.path.join(self.folder, name)
@@ -37,6 +37,20 @@ class Authority:
         """Of a member with the certificate `member` that lets others of this authority in."""
         return [f"--peer-cert-file={self.file('member.pem')}", f"--peer-key-file={self.file('member.key')}",
                 f"--peer-trusted-ca-file={self.path}", "--peer-client-cert-auth"]
+
+    def listener_flags(self, listener, ca=None):
+        """The flags for mTLS on the listener with that prefix, with the certificate `server`."""
+        return [f"--{listener}-cert-file={self.file('server.pem')}", f"--{listener}-key-file={self.file('server.key')}",
+                f"--{listener}-ca-file={ca or self.path}"]
+
+    def client_flags(self, name):
+        """The flags of curl or of a Synod command with the certificate of that name."""
+        return ["--cacert", self.path, "--cert", self.file(f"{name}.pem"), "--key", self.file(f"{name}.key")]
+
+    def server_context(self, name="server"):
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(self.file(f"{name}.pem"), self.file(f"{name}.key"))
+        return context
 
     def environment(self, name="client"):
         """Of an etcdctl with the certificate of that name."""
@@ -83,8 +97,7 @@ class Authority:
         return ["-newkey", "rsa:2048", "-nodes", "-keyout", f"{name}.key"]
 
     def _openssl(self, *arguments):
-        done = subprocess.run(["openssl", *arguments], cwd=self.folder, capture_output=True, text=True, timeout=60)
-        assert done.returncode == 0, f"openssl {' '.join(arguments)}: {done.stderr}"
+        run_program("openssl", *arguments, cwd=self.folder, code=0)
 
 
 class OwnCertificate:

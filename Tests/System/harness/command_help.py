@@ -1,20 +1,13 @@
 """The subcommands of the built binary and their help."""
 
 import functools
-import subprocess
 
-from . import places
-
-
-def synod(*arguments):
-    return subprocess.run([places.synod(), *arguments], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
+from .commands import synod
 
 
 def candidates(*words):
     """What the shell offers for the last word."""
-    done = synod("completions", "candidates", *words)
-    assert done.returncode == 0, done
-    return done.stdout.split()
+    return synod("completions", "candidates", *words, code=0).stdout.split()
 
 
 @functools.cache

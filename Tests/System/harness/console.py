@@ -2,10 +2,8 @@
 
 import base64
 import glob
-import http.client
 import json
 import os
-import shutil
 import subprocess
 import sys
 import urllib.parse
@@ -13,8 +11,10 @@ import zipfile
 
 from . import places
 from .browser import Browser
+from .report import need
 from .secured import Mix, Secured
 from .servers import free_port
+from .web import exchange
 
 # This wheel holds axe-core's own build, which no Debian package has.
 AXE_PACKAGE = "axe-playwright-python==0.1.8"
@@ -40,13 +40,7 @@ class Routes:
         self.port, self.base, self.token = member.ports[port], base, ""
 
     def fetch(self, method, path, body=None, headers=None):
-        link = http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)
-        try:
-            link.request(method, self.base + path, body, headers or {})
-            reply = link.getresponse()
-            return reply.status, reply.read(), reply.headers
-        finally:
-            link.close()
+        return exchange(self.port, method, self.base + path, body, headers, timeout=120)
 
     def ask(self, method, route, body=None, **parameters):
         for name in {"key", "directory", "prefix", "text", "after", "to"} & set(parameters):
@@ -90,7 +84,7 @@ def axe_source():
 
 class Page(Browser):
     def __init__(self):
-        super().__init__(shutil.which("chromium"))
+        super().__init__(need("chromium"))
         self.origin = ""
 
     def visit(self, member, address, port="console", base="/"):

@@ -10,7 +10,8 @@ from typing import Any
 
 from . import places, programs
 from .report import expect
-from .servers import Cluster, Member, free_port
+from .servers import Cluster, Member, free_port, until
+from .web import exchange
 
 
 class Client:
@@ -21,15 +22,9 @@ class Client:
 
     def ask(self, method: str, path: str, body: Any = None, timeout: float = 30) -> tuple[int, Any, int]:
         """The status, the answer and its index."""
-        link = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
-        try:
-            link.request(method, "/v1/" + path, body if body is None or isinstance(body, str) else json.dumps(body),
-                         self.headers)
-            reply = link.getresponse()
-            text = reply.read().decode()
-            index = int(reply.getheader("X-Consul-Index") or 0)
-        finally:
-            link.close()
+        content = body if body is None or isinstance(body, str) else json.dumps(body)
+        reply = exchange(self.port, method, "/v1/" + path, content, self.headers, timeout)
+        text, index = reply.body.decode(), int(reply.headers["X-Consul-Index"] or 0)
         try:
             return reply.status, json.loads(text), index
         except ValueError:
@@ -57,6 +52,12 @@ class Agents(Cluster):
 
     def of(self, member: Member) -> Client:
         return self.clients[member.name]
+
+    def ready_client(self, index: int = 0) -> Client:
+        """The client of that member, once the member knows the leader."""
+        client = self.of(self.members[index])
+        until(20, lambda: client.ask("GET", "status/leader")[1], "no leader")
+        return client
 
     def leading_port(self) -> int:
         leader = self.leader()

@@ -2,16 +2,16 @@
 
 import contextlib
 import ctypes
-import http.client
 import json
 import os
-import subprocess
 
 from torture.isolation import system
 
 from . import places, programs
 from .certificates import Authority
+from .commands import run_program
 from .servers import until
+from .web import exchange
 
 PACKAGES = {"kubernetes-server": "kube-apiserver", "kubernetes-client": "kubectl", "kubernetes-helm": "helm"}
 ADDRESS, PORT, TOKEN = "10.92.0.1", 6443, "token-of-the-test"
@@ -75,14 +75,12 @@ class ControlPlane:
     def call(self, method, path, body=None):
         """The decoded response. A PATCH is a JSON merge patch."""
         kind = "application/merge-patch+json" if method == "PATCH" else "application/json"
-        with contextlib.closing(http.client.HTTPSConnection(ADDRESS, PORT, timeout=30, context=self.context)) as connection:
-            connection.request(method, path, body and json.dumps(body),
-                               {"Authorization": f"Bearer {TOKEN}", "Content-Type": kind})
-            response = connection.getresponse()
-            text = response.read().decode()
+        response = exchange(f"{ADDRESS}:{PORT}", method, path, body and json.dumps(body),
+                            {"Authorization": f"Bearer {TOKEN}", "Content-Type": kind}, context=self.context)
+        text = response.body.decode()
         if response.status >= 300:
             raise APIError(f"{method} {path}: {response.status} {text}")
-        return json.loads(text) if response.getheader("Content-Type") == "application/json" else text
+        return json.loads(text) if response.headers["Content-Type"] == "application/json" else text
 
     def define(self, group, kind):
         """Installs a custom resource that accepts any fields."""
@@ -97,8 +95,5 @@ class ControlPlane:
 
     def run(self, program, *arguments, given=None):
         """Runs helm or kubectl, and returns the output. A failure is an AssertionError with the program's message."""
-        done = subprocess.run(
-            [os.path.join(programs.FOLDER, "bin", program), *arguments], input=given, capture_output=True, text=True,
-            timeout=180, env={"HOME": self.folder, "KUBECONFIG": self.config})
-        assert done.returncode == 0, f"{program} {' '.join(arguments)}: {done.stdout}{done.stderr}"
-        return done.stdout
+        return run_program(os.path.join(programs.FOLDER, "bin", program), *arguments, input=given, timeout=180,
+                           env={"HOME": self.folder, "KUBECONFIG": self.config}, code=0).stdout

@@ -1,6 +1,7 @@
 """Ensembles that are started from a zoo.cfg with a super user, and kazoo as their client."""
 
 import base64
+import contextlib
 import glob
 import hashlib
 import os
@@ -27,6 +28,17 @@ def find_kazoo(packages=KAZOO):
     if not peers.ensure(packages, venv("zookeeper")):
         raise Skip(f"no {', '.join(packages)}")
     sys.path += glob.glob(os.path.join(venv("zookeeper"), "lib", "python3*", "site-packages"))
+
+
+@contextlib.contextmanager
+def started(client, seconds):
+    """Starts a kazoo client within that time, and ends its session afterward."""
+    try:
+        client.start(seconds)
+        yield client
+    finally:
+        client.stop()
+        client.close()
 
 
 def ensemble(kind, size, **settings):

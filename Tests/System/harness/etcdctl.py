@@ -6,6 +6,7 @@ import subprocess
 import time
 
 from . import places
+from .commands import run_program
 from .report import Skip, expect
 
 
@@ -25,9 +26,8 @@ class Ctl:
 
     def __call__(self, *arguments, endpoints=None, stdin="", fails=False, timeout=30):
         """Runs a command, expects it to succeed (or to fail), and returns what it printed."""
-        done = subprocess.run(
-            self.command(*arguments, endpoints=endpoints), input=stdin, capture_output=True, text=True,
-            timeout=timeout, env=self.environment)
+        done = run_program(*self.command(*arguments, endpoints=endpoints), input=stdin, timeout=timeout,
+                           env=self.environment)
         text = done.stdout + done.stderr
         expect((done.returncode != 0) == fails, f"{arguments}: exit code {done.returncode}: {text}")
         return text if fails else done.stdout
@@ -51,9 +51,8 @@ def hash_of_all(cluster, timeout=60, flags=()):
         raise Skip("no etcdctl to ask for HashKV")
     deadline = time.monotonic() + timeout
     while True:
-        done = subprocess.run(
-            [ctl, f"--endpoints={cluster.endpoints}", *flags, "endpoint", "hashkv", "-w", "json"],
-            capture_output=True, text=True, timeout=60, env={**os.environ, "ETCDCTL_API": "3"})
+        done = run_program(ctl, f"--endpoints={cluster.endpoints}", *flags, "endpoint", "hashkv", "-w", "json",
+                           env={**os.environ, "ETCDCTL_API": "3"})
         hashes = json.loads(done.stdout) if done.returncode == 0 else []
         states = {(h["HashKV"]["header"]["revision"], h["HashKV"]["hash"]) for h in hashes}
         if len(states) == 1 and len(hashes) == len(cluster.members):

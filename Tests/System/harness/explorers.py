@@ -11,6 +11,8 @@ from harness.browser import SCREENS, Browser
 from harness.report import expect
 from harness.swift_flags import FAST_BUILD
 
+from .commands import run_program
+
 
 def explore(package, scratch, code):
     """- Parameter code: with which its check ends."""
@@ -18,17 +20,13 @@ def explore(package, scratch, code):
     # No variable may do the manifest's work.
     environment = {key: value for key, value in os.environ.items() if key not in ("SYNOD_CORE", "SYNOD_LAB")}
     # The examples share what is built, and SwiftPM would take the plan of one for that of the other.
-    done = subprocess.run(
-        ["swift", "build", "--package-path", package, "--scratch-path", scratch, "--product", name,
-         "--disable-build-manifest-caching", *FAST_BUILD], env=environment,
-        stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=900)
-    expect(done.returncode == 0, done.stdout[-2000:] + done.stderr[-2000:])
+    run_program("swift", "build", "--package-path", package, "--scratch-path", scratch, "--product", name,
+                "--disable-build-manifest-caching", *FAST_BUILD, env=environment, timeout=900, code=0)
     fetched = os.listdir(os.path.join(scratch, "checkouts"))
     expect(not fetched and not os.path.exists(os.path.join(package, "Package.resolved")), f"it resolves {fetched}")
     program = os.path.join(scratch, "debug", name)
     with tempfile.TemporaryDirectory(prefix="synod-explorer-") as folder:
-        done = subprocess.run([program, "check", "--out", "run.svg"], cwd=folder, capture_output=True, text=True, timeout=60)
-        expect(done.returncode == code, done.stdout + done.stderr)
+        done = run_program(program, "check", "--out", "run.svg", cwd=folder, code=code)
         picture = xml.etree.ElementTree.parse(os.path.join(folder, "run.svg"))
         expect(len(picture.findall("{*}circle")) > 5, "the picture has no run")
     with open(os.path.join(package, "README.md")) as readme:

@@ -8,6 +8,7 @@ from .cells import PlainSession, post
 from .consul import Client
 from .gateway import Gateway, decode, encode, successor
 from .session import ANYONE, ERRORS, Session, decode_response
+from .workers import Workers
 
 APIS = ("etcd", "zookeeper", "consul", "chubby")
 
@@ -174,17 +175,17 @@ def client(api, member, token=""):
     return {"etcd": Etcd, "zookeeper": ZooKeeper, "consul": Consul, "chubby": Chubby}[api](member, token)
 
 
-class Writers:
+class Writers(Workers):
     """While it is open, one thread for each API overwrites the key `load/key` with rising numbers.
 
     `acknowledged[api]` has the time of each acknowledgement, by number. A thread ends at its first error."""
 
     def __init__(self, leader, pause=0.005):
         self.clients, self.pause = {api: client(api, leader) for api in APIS}, pause
-        self.acknowledged, self.errors, self.is_over = {api: [] for api in APIS}, [], threading.Event()
+        self.acknowledged, self.errors = {api: [] for api in APIS}, []
         for each in self.clients.values():
             each.create("load", {"key": "-1"})
-        self.threads = [threading.Thread(target=self.write, args=(api,), daemon=True) for api in APIS]
+        super().__init__(threading.Thread(target=self.write, args=(api,), daemon=True) for api in APIS)
 
     def write(self, api):
         try:
@@ -193,13 +194,3 @@ class Writers:
                 self.acknowledged[api].append(time.time())
         except Exception as error:  # Each client library has errors of its own.
             self.errors.append((api, error))
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.is_over.set()
-        for thread in self.threads:
-            thread.join()

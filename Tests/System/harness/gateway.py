@@ -5,6 +5,8 @@ import http.client
 import json
 import socket
 
+from .web import exchange
+
 
 class GatewayError(Exception):
     """The server answered with an error: HTTP status, gRPC code, text."""
@@ -76,13 +78,8 @@ class Gateway:
 
     def get(self, path):
         """GETs a page: its status and text."""
-        connection = self._connect(self.timeout)
-        try:
-            connection.request("GET", path)
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-        finally:
-            connection.close()
+        status, body, _ = exchange(f"{self.host}:{self.port}", "GET", path, timeout=self.timeout, context=self.context)
+        return status, body.decode()
 
     def close(self):
         if self.connection is not None:
@@ -105,6 +102,17 @@ class Gateway:
         if end is not None:
             body["range_end"] = encode(end)
         return self.call("/v3/kv/deleterange", body, timeout)
+
+    def enable_authentication(self, password):
+        """Creates the user root with this password."""
+        for path, body in [("user/add", {"name": "root", "password": password}), ("role/add", {"name": "root"}),
+                           ("user/grant", {"user": "root", "role": "root"}), ("enable", {})]:
+            self.call(f"/v3/auth/{path}", body)
+
+    def log_in(self, name, password):
+        """Later calls are made as this user. An earlier token is not sent, because it may have expired."""
+        self.token = ""
+        self.token = self.call("/v3/auth/authenticate", {"name": name, "password": password})["token"]
 
     def status(self, timeout=None):
         return self.call("/v3/maintenance/status", {}, timeout)

@@ -11,7 +11,8 @@ import subprocess
 import sys
 
 from . import zookeeper
-from .ensembles import KAZOO_WITH_SASL, find_kazoo
+from .commands import killed_afterward, run_program
+from .ensembles import KAZOO_WITH_SASL, find_kazoo, started
 from .report import Skip
 from .servers import free_port, until
 from .session import Session
@@ -30,8 +31,7 @@ def tool(name):
 
 
 def run(name, *arguments, text=""):
-    done = subprocess.run([tool(name), *map(str, arguments)], input=text, capture_output=True, text=True, timeout=PATIENCE)
-    assert done.returncode == 0, done
+    run_program(tool(name), *map(str, arguments), input=text, timeout=PATIENCE, code=0)
 
 
 def find_python_clients():
@@ -113,7 +113,6 @@ def authenticate(session: Session, client):
     return session.connection.request("sasl", (token,))[1]
 
 
-@contextlib.contextmanager
 def kazoo(addresses):
     """It tries the addresses in their order, and records its `states`."""
     from kazoo.client import KazooClient
@@ -123,12 +122,7 @@ def kazoo(addresses):
                          command_retry={"max_tries": -1, "max_delay": 0.2, "deadline": PATIENCE})
     client.states = []
     client.add_listener(client.states.append)
-    try:
-        client.start(PATIENCE)
-        yield client
-    finally:
-        client.stop()
-        client.close()
+    return started(client, PATIENCE)
 
 
 @contextlib.contextmanager
@@ -139,12 +133,9 @@ def java_clients(kdc, principals):
     command = ["java", *flags, f"-Dzookeeper.server.principal={SERVICE}@{REALM}", "-cp",
                zookeeper.class_path("zookeeper", "curator-framework", "curator-recipes", "slf4j-nop"),
                pathlib.Path(__file__).with_name("KerberosClients.java")]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+    with killed_afterward(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)) as process:
         def ask(principal, *words):
             print(f"Client{principals.index(principal)}", *words, file=process.stdin, flush=True)
             return process.stdout.readline().strip()
 
-        try:
-            yield ask
-        finally:
-            process.kill()
+        yield ask

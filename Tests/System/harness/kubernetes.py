@@ -7,6 +7,7 @@ import os
 import subprocess
 import time
 
+from .commands import run_program
 from .servers import free_port, until
 
 PACKAGES = {"kubernetes-server": "kube-apiserver", "kubernetes-client": "kubectl"}
@@ -68,12 +69,9 @@ class ControlPlane:
 
     def kubectl(self, *arguments, given=None, timeout=300):
         """What it prints. It reads `given` as JSON from its standard input."""
-        done = subprocess.run(
-            [os.path.join(self.bin, "kubectl"), f"--kubeconfig={self.file('config')}", *arguments],
-            input=json.dumps(given) if given else None, capture_output=True, text=True, timeout=timeout,
-            env={**os.environ, "HOME": self.folder})
-        assert done.returncode == 0, f"kubectl {' '.join(arguments)}: {done.stderr[-500:]}"
-        return done.stdout
+        return run_program(os.path.join(self.bin, "kubectl"), f"--kubeconfig={self.file('config')}", *arguments,
+                           input=json.dumps(given) if given else None, timeout=timeout,
+                           env={**os.environ, "HOME": self.folder}, code=0).stdout
 
     def succeeds(self, *arguments, given=None):
         with contextlib.suppress(AssertionError, subprocess.TimeoutExpired):

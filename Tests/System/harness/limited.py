@@ -1,6 +1,5 @@
 """Members that serve every API with few file descriptors, and raw clients that connect from a chosen address."""
 
-import http.client
 import os
 import resource
 import shlex
@@ -11,6 +10,7 @@ from dataclasses import dataclass
 from . import places
 from .report import expect
 from .servers import Cluster, Member, free_port
+from .web import exchange
 from .zookeeper import HANDSHAKE
 
 CREATE, GET_DATA, SET_DATA, GET_CHILDREN = 1, 4, 5, 8
@@ -59,13 +59,7 @@ def connect(port: int, source: str = "127.0.0.1", timeout: float = 30) -> socket
 
 def request(port: int, method: str, path: str, body: bytes | None = None) -> tuple[int, bytes]:
     """One HTTP request on a connection of its own."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=30)
-    try:
-        connection.request(method, path, body)
-        response = connection.getresponse()
-        return response.status, response.read()
-    finally:
-        connection.close()
+    return exchange(port, method, path, body)[:2]
 
 
 def metric(port: int, name: str) -> float:
@@ -103,7 +97,15 @@ def receive_all(connection: socket.socket) -> bytes:
 
 def dns_query(name: str, kind: int = 1) -> bytes:
     labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
-    return struct.pack(">6H", 1, 0x100, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">HH", kind, 1)
+    return struct.pack(">6H", 4711, 0x100, 1, 0, 0, 0) + labels + b"\0" + struct.pack(">HH", kind, 1)
+
+
+def dns_over_udp(port: int, name: str, timeout: float) -> bytes:
+    """The response to a query for A records."""
+    with socket.socket(type=socket.SOCK_DGRAM) as link:
+        link.settimeout(timeout)
+        link.sendto(dns_query(name), ("127.0.0.1", port))
+        return link.recv(4096)
 
 
 def dns_frame(name: str, kind: int = 1) -> bytes:

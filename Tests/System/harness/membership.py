@@ -1,14 +1,11 @@
 """Lists, adds and observes the members of a cluster."""
 
-import contextlib
 import os
-import shutil
-import subprocess
-from pathlib import Path
 
+from .commands import run_program
 from .gateway import GatewayError
-from .report import Skip
-from .servers import Cluster, Member, until
+from .report import need
+from .servers import Member, log, until
 
 QUIET = ["--listen-zookeeper=", "--listen-consul=", "--listen-consul-dns="]
 
@@ -20,12 +17,8 @@ def members(member):
 
 
 def etcdctl(endpoints, *arguments, fails=False):
-    path = shutil.which("etcdctl")
-    if not path:
-        raise Skip("etcdctl is not on this machine")
-    done = subprocess.run(
-        [path, f"--endpoints={endpoints}", *arguments], capture_output=True, text=True, timeout=30,
-        env={**os.environ, "ETCDCTL_API": "3"})
+    done = run_program(need("etcdctl"), f"--endpoints={endpoints}", *arguments, timeout=30,
+                       env={**os.environ, "ETCDCTL_API": "3"})
     assert (done.returncode != 0) == fails, f"{arguments}: exit code {done.returncode}: {done.stdout}{done.stderr}"
     return done.stdout + done.stderr
 
@@ -48,11 +41,5 @@ def has_vote(asked, member):
 def says(member, *words):
     """Waits for a line with all these words."""
     def found():
-        return any(all(word in line for word in words) for line in Path(member.log).read_text().splitlines())
+        return any(all(word in line for word in words) for line in log(member).splitlines())
     until(20, found, f"{member.name} does not say {words}")
-
-
-@contextlib.contextmanager
-def unstarted(size):
-    with contextlib.ExitStack() as stack:
-        yield stack.push(Cluster("synod", size, QUIET))

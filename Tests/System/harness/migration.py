@@ -7,8 +7,10 @@ import time
 from typing import Any
 
 from . import places
+from .commands import run_program
 from .gateway import Gateway, GatewayError
 from .servers import Cluster, Member, until
+from .workers import Workers
 
 PATIENCE = 90
 
@@ -19,8 +21,7 @@ def command(member: Member, *words: str) -> list[str]:
 
 def migrate(member: Member, *words: str, code: int | None = 0) -> str:
     """Everything that the command prints."""
-    done = subprocess.run(command(member, *words), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400)
-    assert code is None or done.returncode == code, done
+    done = run_program(*command(member, *words), timeout=400, code=code)
     return done.stdout + done.stderr
 
 
@@ -57,17 +58,17 @@ def start(member: Member, kind: str, addresses: str, *flags: str, seconds: float
     wait_until_following(member, seconds)
 
 
-class EtcdWriters:
+class EtcdWriters(Workers):
     """While it is open, one thread for each member puts new keys.
 
     `acknowledged[side]` has the key, the revision, and the times of the request and the response of each successful put."""
 
     def __init__(self, pause: float = 0.01, **sides: Cluster) -> None:
-        self.pause, self.is_over = pause, threading.Event()
+        self.pause = pause
         self.acknowledged: dict[str, list[tuple[str, int, float, float]]] = {side: [] for side in sides}
-        self.threads = [
+        super().__init__(
             threading.Thread(target=self.write, args=(side, member), daemon=True)
-            for side, cluster in sides.items() for member in cluster.members]
+            for side, cluster in sides.items() for member in cluster.members)
 
     def write(self, side: str, member: Member) -> None:
         gateway, number = Gateway("127.0.0.1", member.client_port, timeout=1), 0
@@ -79,13 +80,3 @@ class EtcdWriters:
                 continue
             self.acknowledged[side].append((key, revision, sent, time.monotonic()))
         gateway.close()
-
-    def __enter__(self) -> "EtcdWriters":
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.is_over.set()
-        for thread in self.threads:
-            thread.join()

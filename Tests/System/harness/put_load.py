@@ -1,6 +1,6 @@
 """Puts and reads of etcd's clients without pause, and whether all of them have a place in one order afterwards."""
 
-import http.client
+import contextlib
 import json
 import random
 import threading
@@ -8,6 +8,8 @@ import time
 
 from .gateway import Gateway, GatewayError, decode, encode
 from .report import expect
+from .web import send
+from .workers import Workers
 
 PREFIX = "faults/"
 
@@ -24,31 +26,20 @@ class Read:
     __slots__ = ("key", "found", "sent", "answered", "revision")
 
 
-class Load:
+class Load(Workers):
     """Writers that put without pause, and read now and then, each at one process until it fails and then at the next."""
 
     def __init__(self, cluster, writers, seed):
-        self.cluster, self.puts, self.stopping = cluster, [[] for _ in range(writers)], threading.Event()
-        self.reads = []
-        self.threads = [
+        self.cluster, self.puts, self.reads = cluster, [[] for _ in range(writers)], []
+        super().__init__([
             threading.Thread(target=self._write, args=(index, random.Random(f"{seed}/{index}")), daemon=True)
             for index in range(writers)
-        ]
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_):
-        self.stopping.set()
-        for thread in self.threads:
-            thread.join(30)
+        ], patience=30)
 
     def _write(self, index, chance):
         members = self.cluster.members
         target, gateway, puts = index, None, self.puts[index]
-        while not self.stopping.is_set():
+        while not self.is_over.is_set():
             if gateway is None:
                 target = (target + 1) % len(members)
                 gateway = Gateway("127.0.0.1", members[target].client_port, timeout=1.0, token=members[target].gateway.token)
@@ -109,10 +100,9 @@ class Load:
 def history(member, until, timeout=120):
     """Every put under the prefix up to a revision, from the watch history: {revision: (key, value)}."""
     seen = {}
-    connection = http.client.HTTPConnection("127.0.0.1", member.client_port, timeout=timeout)
-    try:
-        create = {"key": encode(PREFIX), "range_end": encode(PREFIX[:-1] + "0"), "start_revision": 1}
-        connection.request("POST", "/v3/watch", json.dumps({"create_request": create}), member.gateway.headers)
+    request = {"create_request": {"key": encode(PREFIX), "range_end": encode(PREFIX[:-1] + "0"), "start_revision": 1}}
+    connection = send(member.client_port, "POST", "/v3/watch", json.dumps(request), member.gateway.headers, timeout)
+    with contextlib.closing(connection):
         stream = connection.getresponse()
         last = 0
         while last < until:
@@ -124,8 +114,6 @@ def history(member, until, timeout=120):
                 expect(revision > last, f"revision {revision} after {last} in the history")
                 last = revision
                 seen[revision] = (decode(kv["key"]).decode(), decode(kv.get("value")).decode())
-    finally:
-        connection.close()
     return seen
 
 

@@ -9,6 +9,7 @@ import urllib.request
 from collections.abc import Callable
 from typing import Any
 
+from .limited import dns_over_udp
 from .servers import until
 
 
@@ -26,16 +27,11 @@ def ask(url, body=None, method=None, headers=None, timeout=10):
 
 def addresses(port, name):
     """The addresses that a question for an A record is answered with."""
-    labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split(".")) + b"\0"
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as client:
-        client.settimeout(5)
-        client.sendto(struct.pack(">6H", 7, 0x0100, 1, 0, 0, 0) + labels + struct.pack(">2H", 1, 1),
-                      ("127.0.0.1", port))
-        answer = client.recv(4096)
-    count, place, found = struct.unpack(">H", answer[6:8])[0], 12 + len(labels) + 4, []
+    answer, name_bytes = dns_over_udp(port, name, 5), len(name) + 2
+    count, place, found = struct.unpack(">H", answer[6:8])[0], 12 + name_bytes + 4, []
     for _ in range(count):
         # The name may point to the one that was asked for.
-        place += 2 if answer[place] >= 0xC0 else len(labels)
+        place += 2 if answer[place] >= 0xC0 else name_bytes
         kind, _, _, length = struct.unpack(">2HIH", answer[place:place + 10])
         place += 10 + length
         if kind == 1:

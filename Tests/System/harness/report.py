@@ -1,5 +1,6 @@
 """How harness code reports a failure or a missing program. Benchmarks use it too, so it does not need pytest."""
 
+import shutil
 import unittest
 
 
@@ -10,3 +11,10 @@ class Skip(unittest.SkipTest):
 def expect(condition, message):
     if not condition:
         raise AssertionError(message)
+
+
+def need(program: str) -> str:
+    """The path of a program on PATH, or Skip."""
+    if path := shutil.which(program):
+        return path
+    raise Skip(f"{program} is not on this machine")

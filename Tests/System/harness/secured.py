@@ -1,15 +1,16 @@
 """A server whose four APIs are each open or secured, with the credentials of their administrators."""
 
 import base64
+import contextlib
 import functools
 import hashlib
-import http.client
 import json
 import ssl
 from typing import NamedTuple
 
 from .report import expect
-from .servers import Cluster, free_port
+from .servers import Cluster, free_port, log
+from .web import send
 
 CONSUL_TOKEN = "3c5e8d1a-7b24-4f90-a6c3-91d2e0f4b857"
 ETCD_PASSWORD = "etcd-root-password"
@@ -29,19 +30,16 @@ class Mix(NamedTuple):
 
 def request(port, method, path, body=None, token="", context=None, streams=False):
     """Returns the status, body and headers. The status is 0 if the TLS handshake is refused."""
-    link = (http.client.HTTPSConnection("127.0.0.1", port, timeout=30, context=context) if context
-            else http.client.HTTPConnection("127.0.0.1", port, timeout=30))
     header = "X-Consul-Token" if path.startswith("/v1/") else "Authorization"
+    content, headers = json.dumps(body) if isinstance(body, dict) else body, {header: token} if token else {}
     try:
-        link.request(method, path, json.dumps(body) if isinstance(body, dict) else body, {header: token} if token else {})
-        reply = link.getresponse()
-        return reply.status, b"" if streams and reply.status == 200 else reply.read(), reply.headers
+        with contextlib.closing(send(port, method, path, content, headers, context=context)) as link:
+            reply = link.getresponse()
+            return reply.status, b"" if streams and reply.status == 200 else reply.read(), reply.headers
     except (ssl.SSLError, ConnectionError):
         if not context:
             raise
         return 0, b"", {}
-    finally:
-        link.close()
 
 
 @functools.cache
@@ -70,16 +68,13 @@ class Secured(Cluster):
         if mix.zookeeper == "superuser":
             flags.append("--zookeeper-super-digest=super:" + base64.b64encode(hashlib.sha1(SUPERUSER.encode()).digest()).decode())
         if mix.consul == "certificates":
-            flags += ["--listen-consul=", f"--listen-consul-https=127.0.0.1:{ports['consul']}", *self._certificate("consul")]
+            flags += ["--listen-consul=", f"--listen-consul-https=127.0.0.1:{ports['consul']}",
+                      *self.authority.listener_flags("consul")]
         else:
             flags.append(f"--listen-consul=127.0.0.1:{ports['consul']}")
         if mix.consul in ("allow", "deny"):
             flags += [f"--consul-acl={mix.consul}", f"--consul-acl-token={CONSUL_TOKEN}"]
-        return flags + (self._certificate("chubby") if mix.chubby == "certificates" else [])
-
-    def _certificate(self, api):
-        return [f"--{api}-cert-file={self.authority.file('server.pem')}", f"--{api}-key-file={self.authority.file('server.key')}",
-                f"--{api}-ca-file={self.authority.path}"]
+        return flags + (self.authority.listener_flags("chubby") if mix.chubby == "certificates" else [])
 
     def ask(self, port, method, path, body=None, token="", certificate=None, streams=False):
         is_encrypted = getattr(self.mix, port, "") == "certificates"
@@ -96,5 +91,4 @@ class Secured(Cluster):
         self.etcd_token = json.loads(answer)["token"]
 
     def log(self, member=0):
-        with open(self.members[member].log, errors="replace") as file:
-            return file.read()
+        return log(self.members[member])

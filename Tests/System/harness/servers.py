@@ -1,7 +1,9 @@
 """Servers as processes: Synod or etcd, one or several, on free ports, with their logs in files."""
 
+import contextlib
 import ctypes
 import os
+import re
 import shutil
 import signal
 import socket
@@ -10,7 +12,7 @@ import time
 
 from . import places
 from .gateway import Gateway, GatewayError
-from .report import Skip
+from .report import Skip, expect
 
 KINDS = ("synod", "etcd-3.4", "etcd-3.5")
 # A shell that starts this in the background has it ignored, and servers would inherit that.
@@ -68,6 +70,13 @@ class Member:
     def peer_url(self):
         return f"{self.cluster.peer_scheme}://127.0.0.1:{self.peer_port}"
 
+    @property
+    def restore_flags(self) -> list[str]:
+        """The flags with which Synod or etcdctl restores this member as one of the initial members of its cluster."""
+        initial = ",".join(f"{member.name}={member.peer_url}" for member in self.cluster.members)
+        return [f"--name={self.name}", f"--data-dir={self.directory}", f"--initial-cluster={initial}",
+                f"--initial-advertise-peer-urls={self.peer_url}", f"--initial-cluster-token={self.cluster.directory}"]
+
     def start(self):
         cluster = self.cluster
         client = f"{'https' if cluster.encryption else 'http'}://{self.endpoint}"
@@ -83,9 +92,9 @@ class Member:
         if cluster.kind == "etcd-3.4":
             command.append("--logger=zap")
         environment = {k: v for k, v in os.environ.items() if not k.startswith(("ETCD_", "SYNOD_"))}
-        with open(self.log, "ab") as log:
+        with open(self.log, "ab") as output:
             self.process = subprocess.Popen(
-                command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, env=environment, start_new_session=True)
+                command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=environment, start_new_session=True)
 
     def signal(self, number):
         if self.process and self.process.poll() is None:
@@ -93,6 +102,15 @@ class Member:
             if number == signal.SIGSTOP:
                 # On a busy machine, some threads go on answering until the one that took the signal gets a core.
                 os.waitid(os.P_PID, self.process.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+
+    @contextlib.contextmanager
+    def suspended(self):
+        """Freezes the process for the length of a `with` block."""
+        self.signal(signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.signal(signal.SIGCONT)
 
     def kill(self):
         """Ends the process as a power cut does, and waits until it is gone."""
@@ -141,8 +159,7 @@ class Member:
 
     def fatal_error(self) -> str:
         """What ended the latest run, or "". Other threads can log any number of lines after it."""
-        with open(self.log, errors="replace") as file:
-            latest_run = file.read().rpartition(" info starting synod ")[2]
+        latest_run = log(self).rpartition(" info starting synod ")[2]
         return "".join(line for line in latest_run.splitlines(keepends=True) if line.split()[1:2] == ["fatal"])
 
 
@@ -169,9 +186,7 @@ class Cluster:
 
     def __enter__(self):
         try:
-            for member in self.members:
-                member.start()
-            self.wait_ready()
+            self.start()
         except BaseException:
             self.__exit__(True, None, None)
             raise
@@ -189,6 +204,27 @@ class Cluster:
         if not self.keeps:
             shutil.rmtree(self.directory, ignore_errors=True)
 
+    def start(self, *members: Member) -> None:
+        """Starts these members, or all of them, and waits until the whole cluster is ready."""
+        for member in members or self.members:
+            member.start()
+        self.wait_ready()
+
+    def restart(self, member: Member) -> None:
+        """Expects a clean stop, and starts the member with its current flags."""
+        expect(member.stop() == 0, f"{member.name} ended with {member.process.returncode}")
+        self.start(member)
+
+    def kill(self) -> None:
+        for member in self.members:
+            member.kill()
+
+    def roles(self, timeout: float = 10) -> list[Member]:
+        """The leader, and then the followers."""
+        leader = self.leader(timeout)
+        expect(leader, "nobody leads")
+        return [leader, *(member for member in self.members if member is not leader)]
+
     def print_logs(self):
         for member in self.members:
             if os.path.exists(member.log):
@@ -202,16 +238,7 @@ class Cluster:
         """Waits until each member answers a read, which is linearizable by default."""
         deadline = time.monotonic() + timeout
         for member in members or self.members:
-            while True:
-                if not member.running:
-                    raise AssertionError(f"{member.name} ended with {member.process.returncode}")
-                try:
-                    member.gateway.range("ready", timeout=2, **read)
-                    break
-                except (OSError, GatewayError) as error:
-                    if time.monotonic() > deadline:
-                        raise AssertionError(f"{member.name} is not ready after {timeout} s: {error}") from error
-                    time.sleep(0.05)
+            wait_for_read(member.gateway, member.process, member.name, deadline - time.monotonic(), **read)
 
     def leader(self, timeout=10):
         """The member that a running member takes for the leader, or None."""
@@ -228,6 +255,40 @@ class Cluster:
                     return member
             time.sleep(0.05)
         return None
+
+
+class Unstarted(Cluster):
+    """The test starts the members itself."""
+
+    def __enter__(self):
+        return self
+
+
+def wait_for_read(gateway: Gateway, process: subprocess.Popen, name: str, seconds: float, **read) -> None:
+    """Waits until a server answers a read. Fails at once if its process ends."""
+    deadline = time.monotonic() + seconds
+    while True:
+        expect(process and process.poll() is None, f"{name} ended with {process and process.returncode}")
+        try:
+            gateway.range("ready", timeout=2, **read)
+            return
+        except (OSError, GatewayError) as error:
+            expect(time.monotonic() <= deadline, f"{name} is not ready in time: {error}")
+            time.sleep(0.05)
+
+
+def log(member: Member) -> str:
+    with open(member.log, errors="replace") as file:
+        return file.read()
+
+
+def metric(member: Member, name: str) -> float:
+    return float(re.search(rf"^{name} (\S+)", member.gateway.get("/metrics")[1], re.M)[1])
+
+
+def wipe(member: Member) -> None:
+    member.kill()
+    shutil.rmtree(member.directory)
 
 
 def until(seconds, condition, message):

@@ -32,8 +32,7 @@ class Session:
 
     def ask(self, name, *values):
         """The fields of the answer, which must be a good one. Raises Closed where the server ends the connection."""
-        self.connection.write(self.connection.request(name, values)[1])
-        reply = self.connection.receive()
+        reply = self.connection.ask(name, *values)
         expect(reply.error == 0, f"{name} {values[:1]}: {ERRORS.get(reply.error, reply.error)}")
         return decode_response(name, reply.body)[0]
 

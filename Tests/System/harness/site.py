@@ -16,8 +16,11 @@ from collections.abc import Iterator
 from typing import Any
 
 from . import consul, places, zookeeper
+from .commands import run_program
 from .gateway import decode, encode
 from .servers import program, until
+from .web import exchange
+from .workers import Workers
 
 PATIENCE = 120
 CLIENT_PORTS = {"etcd": 2379, "zookeeper": 2181, "consul": 8500}
@@ -61,11 +64,9 @@ class Process:
 
 
 def call(host: str, port: int, method: str, path: str, body: Any = None, timeout: float = 2) -> tuple[int, Any]:
-    with contextlib.closing(http.client.HTTPConnection(host, port, timeout=timeout)) as connection:
-        connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body)
-        response = connection.getresponse()
-        text = response.read()
-    return response.status, json.loads(text) if text[:1] in (b"{", b"[", b'"', b"t", b"f") and response.status == 200 else text
+    content = json.dumps(body) if isinstance(body, dict) else body
+    status, text, _ = exchange(f"{host}:{port}", method, path, content, timeout=timeout)
+    return status, json.loads(text) if text[:1] in (b"{", b"[", b'"', b"t", b"f") and status == 200 else text
 
 
 class Client:
@@ -128,14 +129,14 @@ def _text(text: str) -> bytes:
     return struct.pack(">i", len(text)) + text.encode()
 
 
-class Load:
+class Load(Workers):
     """One writer for each server. `acknowledged` has the name, and the times of the request and of the response."""
 
     def __init__(self, kind: str, servers: list[Process], pause: float = 0.02) -> None:
         self.acknowledged: list[tuple[str, float, float]] = []
         self.failures = 0
-        self.is_over, self.pause = threading.Event(), pause
-        self.threads = [threading.Thread(target=self.write, args=(Client(kind, each.host),), daemon=True) for each in servers]
+        self.pause = pause
+        super().__init__(threading.Thread(target=self.write, args=(Client(kind, each.host),), daemon=True) for each in servers)
 
     def write(self, client: Client) -> None:
         for number in itertools.count():
@@ -152,16 +153,6 @@ class Load:
         goal = len(self.acknowledged) + count
         until(PATIENCE, lambda: len(self.acknowledged) >= goal, "no write is acknowledged")
         return True
-
-    def __enter__(self) -> "Load":
-        for thread in self.threads:
-            thread.start()
-        return self
-
-    def __exit__(self, *_: object) -> None:
-        self.is_over.set()
-        for thread in self.threads:
-            thread.join()
 
 
 class Site:
@@ -246,8 +237,7 @@ class Site:
         return [places.synod(), "migrate", *words, f"--data-dir={self.target[member].directory}"]
 
     def migrate(self, *words: str, code: int | None = 0) -> str:
-        done = subprocess.run(self.command(*words), stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=400)
-        assert code is None or done.returncode == code, done
+        done = run_program(*self.command(*words), timeout=400, code=code)
         return done.stdout + done.stderr
 
     def status(self) -> dict[str, Any]:

@@ -2,12 +2,12 @@
 
 import contextlib
 import hashlib
-import http.client
 import re
 import signal
 import time
 from collections.abc import Callable
 
+from harness.web import exchange
 from .clients.base import FAILURES
 from .clients.etcd import gateway
 from .cluster import Cluster
@@ -83,15 +83,10 @@ def key_hash_problem(cluster: Cluster) -> str | None:
 
 def state_hash(member: Member) -> str:
     """The hash of a backup, which holds the applied slot and every row of all four APIs."""
-    connection = http.client.HTTPConnection(member.host.address, ETCD_PORT, timeout=30)
-    try:
-        connection.request("GET", "/synod/backup?stale=true")
-        response = connection.getresponse()
-        if response.status != 200:
-            raise OSError(f"{member.name}: /synod/backup returns {response.status}")
-        return hashlib.sha256(response.read()).hexdigest()[:16]
-    finally:
-        connection.close()
+    response = exchange(f"{member.host.address}:{ETCD_PORT}", "GET", "/synod/backup?stale=true")
+    if response.status != 200:
+        raise OSError(f"{member.name}: /synod/backup returns {response.status}")
+    return hashlib.sha256(response.body).hexdigest()[:16]
 
 
 def state_hash_problem(cluster: Cluster) -> str | None:

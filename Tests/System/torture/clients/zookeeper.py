@@ -42,8 +42,7 @@ class ZooKeeperClient(Client):
     def _call(self, name: str, *values: object, unless: str = "") -> dict[str, Any] | None:
         """Returns the fields of the response, or None for the error that `unless` names."""
         connection = self._connect()
-        connection.write(connection.request(name, values)[1])
-        reply = connection.receive()
+        reply = connection.ask(name, *values)
         if reply.error == 0:
             return dict(decode_response(name, reply.body)[0])
         if ERRORS.get(reply.error) == unless:
