@@ -1,5 +1,6 @@
 import Automata
 import Coordination
+import Paxos
 
 /// The state with which a member handles routine failures without an operator. The host renews the first four
 /// properties before each beat, and takes the events afterward.
