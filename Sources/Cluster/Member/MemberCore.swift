@@ -179,6 +179,14 @@ public struct MemberCore: Automaton, Sendable {
         driver.isCarryingOut = false
     }
 
+    /// A log that is larger than the store would take longer to send than a checkpoint.
+    mutating func updateFollowerRetention(storeBytes: Int) {
+        let limit: Int = min(settings.followerLogBytes, max(storeBytes, settings.largeStoreBytes))
+        replica.followerRetention = FollowerRetention(
+            limitBytes: storage.space.isDiskShort ? 0 : limit,
+            coversAllFollowers: storeBytes >= settings.largeStoreBytes)
+    }
+
     private mutating func carryOut(_ output: ReplicaOutput, _ outputs: inout [MemberOutput]) {
         switch output {
         case .persist(let record):

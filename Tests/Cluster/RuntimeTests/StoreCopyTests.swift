@@ -149,7 +149,7 @@ struct StoreCopyTests {
         try cluster.startAll()
         // The deletion shows something only if it outlasts an election timeout, so a fast machine gets more keys.
         var took = TimeSpan.zero
-        for count in [60_000, 180_000, 540_000] where took <= .milliseconds(300) {
+        for count in [10_000, 60_000, 180_000, 540_000] where took <= .milliseconds(300) {
             let loader = TestClient(cluster.servers["n1"]!)
             for start in stride(from: 0, to: count, by: 500) {
                 var transaction = KeyValueTransaction()

@@ -162,14 +162,6 @@ extension MemberCore {
         }
     }
 
-    /// A log that is larger than the store would take longer to send than a checkpoint.
-    private mutating func updateFollowerRetention(storeBytes: Int) {
-        let limit: Int = min(settings.followerLogBytes, max(storeBytes, settings.largeStoreBytes))
-        replica.followerRetention = FollowerRetention(
-            limitBytes: storage.space.isDiskShort ? 0 : limit,
-            coversAllFollowers: storeBytes >= settings.largeStoreBytes)
-    }
-
     /// A standby that is down must not stop its primary. Its backlog goes when it takes half of the room below the quota,
     /// or when the disk is low, unless it is too small to help. Only a later flush frees its pages, so the other half
     /// keeps the store near its quota meanwhile.
