@@ -29,4 +29,7 @@ package struct ClusterIdentity: Hashable, Sendable {
 
     /// Whether an operator has made the cluster from existing data.
     package var isDeliberate: Bool { FormationStamp.isDeliberate(nonce: formation) == true }
+
+    /// Whether the cluster was restored or forced, or was recovered from such a cluster.
+    var mayBeCopy: Bool { FormationStamp.isDeliberate(nonce: predecessors.last ?? formation) == true }
 }

@@ -46,8 +46,7 @@ package struct ServerStatus: Hashable, Sendable {
     /// of its own. This never holds in both directions. A restored or forced cluster may be a copy of this one,
     /// so it is no evidence.
     package func isAccident(beside other: ServerStatus) -> Bool {
-        let mayBeCopy: Bool = other.cluster.isDeliberate && other.cluster.predecessors.isEmpty
-        return cluster.isBootstrapped && !mayBeCopy && hasOnlyVoters(of: other)
+        cluster.isBootstrapped && !other.cluster.mayBeCopy && hasOnlyVoters(of: other)
             && !other.hasOnlyVoters(of: self)
     }
 

@@ -93,7 +93,7 @@ struct LifecycleModel: Model {
             if server.disk != nil { actions.append(.force(index, clock)) }
             if server.process != nil { actions.append(.recover(index, clock)) }
             // A new cluster has this server alone, or has the two others and expects a new server in its place.
-            for origin: LifecycleWorld.Origin in [.bootstrap, .existingData] {
+            for origin: LifecycleWorld.Origin in [.bootstrap, .copy] {
                 actions.append(.rebuild(.only(index), voters: .only(index), origin, clock))
                 actions.append(.rebuild(all.subtracting(.only(index)), voters: all, origin, clock))
             }

@@ -56,7 +56,7 @@ extension LifecycleWorld {
     }
 
     private func isAccident(_ own: Int, beside other: Int) -> Bool {
-        clusters[own].origin == .bootstrap && clusters[other].origin != .existingData
+        clusters[own].origin == .bootstrap && clusters[other].origin != .copy
             && clusters[own].voters.isStrictSubset(of: clusters[other].voters)
     }
 

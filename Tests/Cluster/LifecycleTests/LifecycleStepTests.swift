@@ -128,6 +128,16 @@ import Testing
         #expect(!own.isAccident(beside: real))
     }
 
+    @Test("a recovered cluster shows an accident, unless it was recovered from a copy")
+    func accidentBesideRecovery() {
+        var recovered: ServerStatus = Self.status([2, 1, 3], formation: 4, isDeliberate: true)
+        #expect(!accident.isAccident(beside: recovered))
+        recovered.cluster.predecessors = [successor.cluster.formation]
+        #expect(!accident.isAccident(beside: recovered))
+        recovered.cluster.predecessors.append(real.cluster.formation)
+        #expect(accident.isAccident(beside: recovered))
+    }
+
     @Test("a promoted standby stops the cluster, and the first reason stays")
     func promotion() {
         var server = Server(real)

@@ -17,8 +17,10 @@ struct LifecycleWorld: Hashable, Sendable {
         case bootstrap
         /// A bootstrap by a release before 0.5, whose nonce is random.
         case earlyRelease
-        /// A restore, a forced cluster or a recovery.
-        case existingData
+        /// A restore, a forced cluster, or a recovery of one of those.
+        case copy
+        /// Any other recovery.
+        case recovery
     }
 
     struct Cluster: Hashable, Sendable {
@@ -123,7 +125,8 @@ struct LifecycleWorld: Hashable, Sendable {
         let start: Lifecycle.Start = Lifecycle.start(on: directory, isForced: isForced)
         if !isForced, !isRecovery { judge(start, on: disk) }
         if case .force(let declaresSuccessor) = start {
-            let new: Int = form(.only(server), .existingData, clock, from: disk.cluster)
+            let origin: Origin = isRecovery && source.origin != .copy ? .recovery : .copy
+            let new: Int = form(.only(server), origin, clock, from: disk.cluster)
             clusters[new].identity = ClusterIdentity(
                 clusterID: source.identity.clusterID, formation: clusters[new].identity.formation,
                 predecessors: declaresSuccessor
@@ -138,7 +141,7 @@ struct LifecycleWorld: Hashable, Sendable {
 
     /// Wipes the servers, and bootstraps a cluster on them or restores a backup of the production cluster.
     mutating func rebuild(_ wiped: Indices, voters: Indices, _ origin: Origin, _ clock: Clock) {
-        let new: Int = form(voters, origin, clock, from: origin == .existingData ? Self.production : nil)
+        let new: Int = form(voters, origin, clock, from: origin == .copy ? Self.production : nil)
         for server: Int in Self.all where wiped.has(server) {
             replaceDisk(of: server, by: Disk(cluster: new))
             run(server, isRestart: false)
@@ -176,7 +179,7 @@ struct LifecycleWorld: Hashable, Sendable {
             }
         let isRandom: Bool = origin == .earlyRelease || clock == .unset && flaw == .unsetClocksDrawAllBits
         let stamp: UInt64 = FormationStamp.nonce(
-            unixMilliseconds: time, isDeliberate: origin == .existingData && flaw != .copiesLookBootstrapped,
+            unixMilliseconds: time, isDeliberate: source != nil && flaw != .copiesLookBootstrapped,
             random: number)
         // The same settings bootstrap the same cluster ID again, and a restore has another.
         let clusterID = UInt64(source == nil ? voters.rawValue : 8 + voters.rawValue)
