@@ -87,6 +87,20 @@ import Testing
         #expect(!real.canStop(accident) && !accident.canStop(real))
     }
 
+    @Test("a successor without a quorum stops nobody, but keeps a starting server from serving")
+    func successorWithoutQuorum() {
+        var heard: ServerStatus = successor
+        heard.hasQuorum = false
+        var running = Server(real)
+        running.catchUp()
+        running.hear(heard)
+        #expect(running.core.exit == nil && running.core.readiness == .ready)
+        var starting = Server(real)
+        starting.hear(heard)
+        starting.catchUp()
+        #expect(starting.core.exit == nil && starting.core.readiness == .aside)
+    }
+
     @Test("a quorum is confirmed only by a member that has caught up and still hears its leader")
     func confirming() {
         var server = Server(real)
