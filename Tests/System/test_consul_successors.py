@@ -86,13 +86,17 @@ def test_a_forced_cluster_and_its_former_members_share_no_pool_and_report_the_sp
         with monkeypatch.context() as environment:
             environment.setenv("SYNOD_FORCE_NEW_CLUSTER", "true")
             forced.start().ready()
-        wait_until_served_by(forced, [agent])
+        # All three are back before the agent has noticed that they were down.
         for server in former:
             server.start()
         for server in former:
-            server.log.wait("the pool has a running server of another cluster", seconds=PATIENCE)
-        members = agent.api.get("agent/members")
-        assert {each["Name"] for each in members if each["Status"] == 1} == {forced.name, agent.name}
+            server.ready()
+
+        def running_servers():
+            return {each["Name"] for each in agent.api.get("agent/members") if each["Status"] == 1} - {agent.name}
+
+        sides = [{forced.name}, {server.name for server in former}]
+        until(PATIENCE, lambda: running_servers() in sides, "the pool does not have the servers of exactly one cluster")
 
         until(PATIENCE, lambda: synod(forced, "admin", "status").stdout.startswith("split: "), "status shows no split")
         assert synod(forced, "admin", "status").returncode == 1

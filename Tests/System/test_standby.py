@@ -150,7 +150,8 @@ def test_a_primary_keeps_a_bounded_backlog_and_can_detach_its_standby():
 def test_a_forced_promotion_stops_the_primary_when_it_returns_but_not_a_restored_copy(tmp_path):
     with Secured(Mix(), size=3) as primary, Standby(addresses(primary)) as standby:
         new, (first, *others) = standby.members[0], primary.members
-        admin(first, "backup", f"{tmp_path}/backup")
+        backup = synod("admin", "backup", f"{tmp_path}/backup", f"--data-dir={first.directory}")
+        assert backup.returncode == 0, backup.stderr
         for member in primary.members:
             member.kill()
         assert "primary will be stopped" in migrate(new, "cutover", "--force", code=2)

@@ -24,6 +24,8 @@ actor PoolPresence {
     private var unjoined: Set<SerfHost.Target> = []
     /// Members of the pool that this server has left because of another cluster, with that cluster's server first.
     private var contested: [SerfHost.Target] = []
+    /// A member of another cluster's pool that takes this server for the process that had its address before.
+    private var mistakenBy: SerfHost.Target?
     private var trustsFencesUntil: NIODeadline = .distantPast
     private var reviewedVersion: Int?
     private var backoff: (targets: Set<SerfHost.Target>, rounds: Int64, next: NIODeadline) = (
@@ -47,7 +49,7 @@ actor PoolPresence {
             trustsFencesUntil = .now() + Self.fenceTrust
             return host.leave()
         }
-        guard status.appliedSlot > 0, contested.isEmpty,
+        guard status.appliedSlot > 0, contested.isEmpty, mistakenBy == nil,
             let own: ServiceMember = status.members.first(where: { $0.id == status.memberID })
         else { return }
         var admission: PoolAdmission = pool.admission.withLock { $0 }
@@ -128,6 +130,9 @@ actor PoolPresence {
 
     func connect() async {
         guard contested.isEmpty else { return await reviewContestedPool() }
+        if let target: SerfHost.Target = mistakenBy, await !isListedBesideForeignServer(by: target) {
+            mistakenBy = nil
+        }
         guard host.isMember else { return }
         if inherited == nil { inherited = await inheritedAgents() }
         let targets: Set<SerfHost.Target> = missingTargets()
@@ -145,12 +150,24 @@ actor PoolPresence {
         do {
             try await host.join(target)
             unjoined.remove(target)
-        } catch let refusal as SerfError where refusal.description != lastRefusal {
-            lastRefusal = refusal.description
-            warn("cannot join the gossip pool of \(target.host): \(refusal)")
+        } catch let refusal as SerfError {
+            if exchange(&lastRefusal, with: refusal.description) != refusal.description {
+                warn("cannot join the gossip pool of \(target.host): \(refusal)")
+            }
+            // That pool's agents use this server for as long as it answers their probes.
+            guard await isListedBesideForeignServer(by: target) else { return }
+            mistakenBy = target
+            host.leave()
         } catch {
             // The address may be that of a Synod client agent, or of a server that does not gossip yet.
         }
+    }
+
+    private func isListedBesideForeignServer(by target: SerfHost.Target) async -> Bool {
+        let view: [SerfMember] = await host.views(of: [target]).first ?? []
+        let admission: PoolAdmission = pool.admission.withLock { $0 }
+        return admission.foreignServer(among: view) != nil
+            && view.contains { $0.isRunning && $0.address == address && $0.name == server.nodeName }
     }
 
     /// HashiCorp's agents use their `retry_join` only when they start, so a promoted standby or a recovered cluster has to
