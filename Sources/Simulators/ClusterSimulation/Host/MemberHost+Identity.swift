@@ -69,7 +69,7 @@ extension MemberHost {
         case .requested(.capacity(let bytes)): store.leave(bytes)
         case .requested(.stop): outputs.append(.end)
         case .start, .received, .timerFired, .durable, .filesTurn, .absent, .requested(.roster),
-            .requested(.obstruct):
+            .requested(.obstruct), .requested(.connected):
             break
         }
     }
