@@ -87,6 +87,20 @@ import Testing
         #expect(!real.canStop(accident) && !accident.canStop(real))
     }
 
+    @Test("a successor without a quorum stops nobody, but keeps a starting server from serving")
+    func successorWithoutQuorum() {
+        var heard: ServerStatus = successor
+        heard.hasQuorum = false
+        var running = Server(real)
+        running.catchUp()
+        running.hear(heard)
+        #expect(running.core.exit == nil && running.core.readiness == .ready)
+        var starting = Server(real)
+        starting.hear(heard)
+        starting.catchUp()
+        #expect(starting.core.exit == nil && starting.core.readiness == .aside)
+    }
+
     @Test("a quorum is confirmed only by a member that has caught up and still hears its leader")
     func confirming() {
         var server = Server(real)
@@ -126,6 +140,16 @@ import Testing
         own = accident
         own.members[0].peerURLs = ["http://elsewhere:2380"]
         #expect(!own.isAccident(beside: real))
+    }
+
+    @Test("a recovered cluster shows an accident, unless it was recovered from a copy")
+    func accidentBesideRecovery() {
+        var recovered: ServerStatus = Self.status([2, 1, 3], formation: 4, isDeliberate: true)
+        #expect(!accident.isAccident(beside: recovered))
+        recovered.cluster.predecessors = [successor.cluster.formation]
+        #expect(!accident.isAccident(beside: recovered))
+        recovered.cluster.predecessors.append(real.cluster.formation)
+        #expect(accident.isAccident(beside: recovered))
     }
 
     @Test("a promoted standby stops the cluster, and the first reason stays")
