@@ -27,10 +27,7 @@ struct IdentityTests {
             ])
         func settle(_ name: String) throws -> Identity {
             try Identity.settled(
-                options(name, three), owner: .init(clusterID: 1, memberID: 7, disk: 1), first: first
-            ) {
-                throw ServerError(.failed, "no place is needed")
-            }
+                options(name, three), owner: .init(clusterID: 1, memberID: 7, disk: 1), first: first)
         }
         #expect(
             try settle("a").notices.first?.hasPrefix("/nowhere already belongs to member 7 of cluster")
@@ -52,10 +49,7 @@ struct IdentityTests {
             var options = options(name, members)
             options.advertisePeerURLs = ["http://h2:2"]
             return try Identity.settled(
-                options, owner: .init(clusterID: 1, memberID: 7, disk: 1), first: first
-            ) {
-                throw ServerError(.failed, "no place is needed")
-            }
+                options, owner: .init(clusterID: 1, memberID: 7, disk: 1), first: first)
         }
         #expect(try settle("a", three).memberID == ProcessID(7))
         #expect(try settle("a", [("a", "http://h2:2"), ("b", "http://h1:1")]).memberID == ProcessID(7))
