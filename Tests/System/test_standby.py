@@ -152,8 +152,9 @@ def test_a_forced_promotion_stops_the_primary_when_it_returns_but_not_a_restored
         new, (first, *others) = standby.members[0], primary.members
         backup = synod("admin", "backup", f"{tmp_path}/backup", f"--data-dir={first.directory}")
         assert backup.returncode == 0, backup.stderr
+        # After a kill, the stores might lack the attachment until the members have a leader.
         for member in primary.members:
-            member.kill()
+            member.stop()
         assert "primary will be stopped" in migrate(new, "cutover", "--force", code=2)
         migrate(new, "cutover", "--yes", "--force")
         new.kill()

@@ -72,6 +72,9 @@ package final class AdminServer: Sendable {
         let route: AdminRoute = try AdminRoute.find(head)
         var arguments = try AdminArguments(uri: head.uri, allowing: route.parameters)
         (arguments.body, arguments.clientAddress) = (body, client.origin.address)
+        if route.path == "standby/promoted" {
+            try deferRefusalWithoutLeader(head.headers.first(name: "authorization"))
+        }
         var event = AuditEvent(
             api: "admin", action: route.path + arguments.summary, address: client.origin.address)
         do {

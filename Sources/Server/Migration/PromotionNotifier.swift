@@ -74,10 +74,11 @@ final class PromotionNotifier: Sendable {
             if start >= nextCall {
                 let (outcome, line): (Outcome, LogLine) = notify(url, of: promotion)
                 if outcome != last { log(outcome == .stopped || outcome == .fenced ? .warning : .info, line) }
-                last = outcome
-                if outcome == .fenced || outcome == .unrelated {
+                // A member that has just found its leader may refuse once, before it has caught up.
+                if outcome == last, outcome == .fenced || outcome == .unrelated {
                     nextCall = start + .seconds(Self.slowIntervalSeconds)
                 }
+                last = outcome
             }
             let rest: TimeAmount = (start + TimeAmount.seconds(Self.intervalSeconds)) - NIODeadline.now()
             if rest > .zero { pause(rest) }

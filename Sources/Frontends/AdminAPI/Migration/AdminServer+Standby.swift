@@ -19,6 +19,14 @@ extension AdminServer {
         return String(decoding: given.dropFirst("Standby ".count), as: UTF8.self)
     }
 
+    /// After a crash, a member without a leader may not have applied the standby's attachment again yet. A refusal would make
+    /// the promoted standby call less often.
+    func deferRefusalWithoutLeader(_ header: String?) throws {
+        guard service.status.leaderID == 0, (try? authorizeStandby(header)) == nil else { return }
+        throw AdminFailure.unavailable(
+            "this member knows no such standby, but has no leader and may be behind")
+    }
+
     private static var notAttached: AdminFailure {
         AdminFailure(status: 403, "this standby is not attached to the source; create it again")
     }
