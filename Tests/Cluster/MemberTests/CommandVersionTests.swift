@@ -1,13 +1,14 @@
 import Automata
 import Coordination
 import Paxos
-import Replica
 import Testing
 
 @testable import Member
+@testable import Replica
 
 @Suite("The command versions that members understand") struct CommandVersionTests {
-    private let (two, three) = (ProcessID(2), ProcessID(3))
+    private let two = ProcessID(2)
+    private let three = ProcessID(3)
     /// Release 0.5 does not understand it.
     private let newer = EntryPayload.encode(
         Command(space: .catalog, version: KeyIndexImport.currentVersion, payload: []))
