@@ -103,4 +103,5 @@ def test_a_forced_cluster_and_its_former_members_share_no_pool_and_report_the_sp
         doctor = synod(forced, "admin", "doctor", "--json")
         first = json.loads(doctor.stdout)["findings"][0]
         assert (doctor.returncode, first["severity"], first["check"]) == (1, "error", "split")
-        assert any(f'"{server.name}" at {server.address}' in first["problem"] for server in former)
+        # On loopback, a server's outgoing connections come from 127.0.0.1.
+        assert any(f'"{server.name}" at 127.0.' in first["problem"] for server in former)
