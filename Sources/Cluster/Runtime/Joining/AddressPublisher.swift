@@ -31,6 +31,9 @@ struct AddressPublisher {
         nextAttempt = (try? settle()) == true ? nil : MonotonicClock.now() + Self.interval
     }
 
+    /// Whether the member list may still have a former address of this member.
+    var isMoving: Bool { nextAttempt != nil && ownEntry.flatMap(change(for:)) != nil }
+
     private var ownEntry: ServiceMember? { server.status.members.first { $0.id == network.own.rawValue } }
 
     private func change(for entry: ServiceMember) -> AddressChange? {

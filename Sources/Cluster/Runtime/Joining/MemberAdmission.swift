@@ -75,6 +75,11 @@ final class MemberAdmission: Sendable {
                 if case .saveKeys = message { continue }
                 guard case .request(let candidate, let hasCredentials, let channel) = message else { return }
                 guard channel.isActive else { continue }
+                // The candidate would look for this member at its former address, where the source of a forced copy runs.
+                guard !addresses.isMoving else {
+                    running().send(on: channel)
+                    continue
+                }
                 do {
                     try admit(candidate, hasCredentials: hasCredentials, server, network).send(on: channel)
                 } catch {
@@ -92,7 +97,9 @@ final class MemberAdmission: Sendable {
     private func running(_ reason: String = "") -> JoinAnswer {
         let state = board.current
         let leader: ServiceMember? = state.members.first { $0.id == state.member.leader?.rawValue }
-        let urls: [String] = (leader?.peerURLs ?? []).filter { (try? PeerURL($0)) != nil }
+        var urls: [String] = (leader?.peerURLs ?? []).filter { (try? PeerURL($0)) != nil }
+        // A forced copy is listed at its source's address at first, and must not send the candidate to that cluster.
+        if leader?.id == identity.memberID.rawValue { urls = urls.filter(own.candidate.peerURLs.contains) }
         return .running(clusterID: identity.clusterID, leaderURLs: urls, reason: reason)
     }
 
