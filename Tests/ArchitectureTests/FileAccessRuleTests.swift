@@ -17,7 +17,7 @@ import Testing
             remedy: "replace a file with LocalFile.replace or FileReplacement",
             // These move directories, or rotate a journal.
             exceptions: [
-                "ProgramSnapshot+Files.swift", "ServerMembership.swift", "ServerProcess+Rejoining.swift",
+                "ProgramSnapshot+Files.swift", "ServerMembership.swift", "ServerProcess+Restart.swift",
                 "JournalFile.swift",
                 // This writes the new file's own birth time into it.
                 "DirectoryOrigin.swift",

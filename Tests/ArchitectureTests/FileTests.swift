@@ -22,7 +22,9 @@ import Testing
 
     /// Modules whose one public value carries their name; everything else in them is found without
     /// qualification, and their users import no second module with the same names.
-    private static let namedAfterTheirValue = ["Replica", "WriteAheadLog", "LayeredStore", "LMDBStore"]
+    private static let namedAfterTheirValue = [
+        "Replica", "Lifecycle", "WriteAheadLog", "LayeredStore", "LMDBStore",
+    ]
 
     @Test("no type is named like a module: the module's own names could not be reached any more")
     func noTypeNamedLikeItsModule() {

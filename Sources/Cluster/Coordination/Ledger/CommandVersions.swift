@@ -17,10 +17,9 @@ public struct CommandVersions: Hashable, Sendable {
     }
 
     /// Those of release 0.5. Every member understands them, because the handshake refuses older releases.
-    public static let base = CommandVersions([
-        Entry(space: .ledger, latest: 6), Entry(space: .unmarked, latest: 1), Entry(space: .tree, latest: 2),
-        Entry(space: .users, latest: 1), Entry(space: .catalog, latest: 3), Entry(space: .cell, latest: 1),
-    ])
+    /// The numbers are those of its handshake: each is the latest version of the space whose ID is its position.
+    public static let base = CommandVersions(
+        zip(UInt8(0)..., [6, 1, 2, 1, 3, 1]).map { Entry(space: SpaceID(rawValue: $0), latest: $1) })
 
     private init(_ entries: [Entry]) { self.entries = entries }
 
