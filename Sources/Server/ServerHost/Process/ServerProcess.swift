@@ -52,7 +52,8 @@ struct ServerProcess: Sendable {
             return 0
         }
         var running = RunningServer(server, of: self, parts, listeners)
-        switch running.stop(after: running.serve()) {
+        let interruption: Interruption = running.serve()
+        switch running.stop(after: interruption) {
         case .exit(let code): return code
         case .restart: return restart(startedAt: start, parts.signals)
         case .rejoin: return rejoin(startedAt: start, parts.signals)
