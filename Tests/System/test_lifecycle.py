@@ -25,7 +25,7 @@ from test_joining import (
     wipe,
 )
 from test_second_cluster import grown, hidden, put_other, synod
-from test_store_repair import metric
+from test_store_repair import data_file, metric
 
 REPLACED = "has been replaced by the one that synod admin recover made"
 ASIDE = "stepping aside: this member serves no clients"
@@ -79,8 +79,7 @@ def test_a_starting_server_does_what_the_manual_says():
 
         seen.append("The store is damaged")
         b.stop()
-        for store in Path(b.directory).glob("store-*"):
-            shutil.rmtree(store)
+        data_file(b).write_bytes(b"\xff" * data_file(b).stat().st_size)
         restart(b)
         wait_for_log(b, "repaired the store")
         has_key(b)
