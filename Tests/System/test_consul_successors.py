@@ -45,11 +45,12 @@ def test_agents_follow_a_promoted_standby(tmp_path, monkeypatch, is_forced):
             environment.setenv("SYNOD_LISTEN_ADMIN", source)
             primary = site.server("primary", bootstrap_expect=1).start().ready()
         standby = site.server("standby")
-        agents = [site.client("own", retry_join=[primary.address, standby.address]).start().registered(),
-                  site.hashicorp_client("theirs").start().registered()]
         (standby.folder / "data").mkdir(exist_ok=True)
         succeeds(standby, "migrate", "start", "--from=synod", f"--source={source}", "--name=standby",
                  f"--initial-advertise-peer-urls=http://{standby.address}:{site.server_port}", directory="data/synod")
+        # An agent learns of the standby from a heartbeat, so its first one must come after the standby is attached.
+        agents = [site.client("own", retry_join=[primary.address, standby.address]).start().registered(),
+                  site.hashicorp_client("theirs").start().registered()]
         standby.start()
         succeeds(standby, "migrate", "verify")
         wait_until_served_by(primary, agents)
