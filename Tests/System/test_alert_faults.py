@@ -61,7 +61,7 @@ class Trial:
     def take_snapshot(self):
         shutil.rmtree(self.victim.disk.path / "snapshot", ignore_errors=True)
         until(60, (self.victim.disk.data / "origin").exists, "the member has not marked its directory")
-        with self.victim.suspended():
+        with self.victim.frozen():
             self.victim.disk.take_snapshot()
         self.write()
         time.sleep(SNAPSHOT_AGE_SECONDS)

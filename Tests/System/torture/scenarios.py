@@ -87,7 +87,7 @@ def wipe_first(this: Round) -> str:
 
 
 def _take_snapshot(this: Round) -> str:
-    with this.member.suspended():
+    with this.member.frozen():
         this.member.disk.take_snapshot()
     restarts = this.chance.random() < 0.3
     if restarts:
@@ -146,7 +146,7 @@ def rollback_to_copy(this: Round) -> str:
     absent, intact = this.chance.sample(this.cluster.others(member), 2)
     this.contest.note_fault()
     absent.stop()
-    with member.suspended():
+    with member.frozen():
         member.disk.take_snapshot()
     this.expect(this.markers.write([member, intact], this.timeout_seconds))
     intact.stop()

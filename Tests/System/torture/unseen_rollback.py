@@ -42,7 +42,7 @@ def run(cluster: Cluster, chance: random.Random, seconds: float) -> tuple[str, l
     description = f"{member.name}, with {absent.name} down since before the snapshot, and then {intact.name}"
     markers = Markers(History(), "before-unseen-rollback")
     absent.stop()
-    with member.suspended():
+    with member.frozen():
         member.disk.take_snapshot()
     problem = markers.write([member, intact], seconds)
     intact.stop()
