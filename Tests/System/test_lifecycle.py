@@ -197,3 +197,14 @@ def test_a_copy_of_a_successor_stops_no_cluster():
         for member in cluster.members:
             until(PATIENCE, lambda member=member: metric(member, "synod_split_servers"), "the split is not reported")
             put(member)
+
+
+def test_members_that_are_all_forced_report_the_split():
+    with Cluster("synod", 2) as cluster:
+        for member in cluster.members:
+            member.kill()
+        for member in cluster.members:
+            member.flags = ["--force-new-cluster"]
+            member.start()
+        for member in cluster.members:
+            until(PATIENCE, lambda member=member: metric(member, "synod_split_servers"), "the split is not reported")

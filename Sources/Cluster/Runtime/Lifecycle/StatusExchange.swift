@@ -23,12 +23,14 @@ final class StatusExchange: @unchecked Sendable {
     }
 
     private let shared = Mutex(Shared())
+    private let initialURLs: [String]
     // These belong to the peers' event loop.
     private let list: JoinList
     private var rounds: Int = 0
     private var pending: Set<String> = []
 
     init(_ options: ServerOptions) {
+        initialURLs = PeerURL.valid(in: options.initialCluster.flatMap(\.peerURLs)).map(\.description)
         list = JoinList(
             PeerURL.valid(in: options.join?.urls ?? []),
             prefersIPv6: PeerURL.valid(in: options.listenPeerURLs).allSatisfy { $0.host.contains(":") })
@@ -119,6 +121,10 @@ final class StatusExchange: @unchecked Sendable {
         if rounds % Self.roundsPerListedAddress == 0 {
             for address: String in list.addresses where !list.unresolved.contains(address) {
                 call(address, key: DialbackKeys.noKey, isAuthentic: true)
+            }
+            // Each of the initial members may have been forced into a cluster of its own.
+            for address: String in initialURLs where own.cluster.isDeliberate {
+                call(address, key: DialbackKeys.noKey, isAuthentic: false)
             }
             list.refresh(on: network.loop) { _ in }
         }
