@@ -17,8 +17,8 @@ struct CatalogDoor {
     var serves = true
 }
 
-/// The clients of the catalog in a run, and what members do for them: sessions that contend for locks, write under the number that
-/// they got, fall silent and end; and at whoever leads the time by which all this is counted.
+/// Simulates Consul sessions that contend for locks, write with their fencing tokens, stop renewing and end. It also proposes
+/// the leader's time, by which they expire.
 struct CatalogClients {
     typealias Asked = (process: ProcessID, request: MemberRequest)
 
