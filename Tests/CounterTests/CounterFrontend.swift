@@ -48,6 +48,7 @@ struct CounterDoor: FrontDoor {
     var welcome: Welcome? {
         Welcome(clients: "counters", address: listener.localAddresses[0].port.map { "127.0.0.1:\($0)" } ?? "")
     }
+    var listeners: [ClientListener] { [listener] }
     var waitsForCluster: Bool { true }
 
     func summaries(of service: any CoordinationService) -> [ListenerSummary] {

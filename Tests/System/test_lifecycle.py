@@ -42,8 +42,9 @@ def restart(member):
 
 
 def assert_serves_nothing(member):
-    with pytest.raises(OSError):
-        member.gateway.range("key", timeout=2, serializable=True)
+    """A client must not have to wait for its timeout before it tries the next server."""
+    with pytest.raises(ConnectionError):
+        member.gateway.range("key", timeout=PATIENCE, serializable=True)
     assert member.running
 
 

@@ -14,7 +14,7 @@ package final class GRPCServer: Sendable {
         package init() {}
     }
 
-    private let listener: ClientListener
+    package let listener: ClientListener
 
     private init(_ listener: ClientListener) { self.listener = listener }
 

@@ -77,7 +77,8 @@ package final class ClientListener: Sendable {
         to addresses: [SocketAddress], group: any EventLoopGroup, options: Options = Options(),
         addHandlers: @escaping @Sendable (any Channel) throws -> Void
     ) async throws -> ClientListener {
-        let connections = OpenConnections(limit: options.maxConnections ?? .max)
+        let connections = OpenConnections(
+            limit: options.maxConnections ?? .max, isServing: options.acceptsAtOnce)
         let limiter = ResourceLimiter.current
         let acceptBatch: UInt = limiter?.acceptBatch(for: group) ?? 4
         let initialize: Initializer = { channel in
@@ -166,7 +167,17 @@ package final class ClientListener: Sendable {
 
     /// Accepts from now on, where `acceptsAtOnce` was off.
     package func accept() async throws {
+        connections.beginServing()
         for listener in listeners { try await listener.setOption(.autoRead, value: true).get() }
+    }
+
+    /// A listener that refuses closes its connections, and each new one at once, so that the clients try another server.
+    package func setRefusing(_ isRefusing: Bool) async throws {
+        let takesConnections: Bool = connections.setRefusing(isRefusing)
+        for listener: any Channel in listeners {
+            try await listener.setOption(.autoRead, value: takesConnections).get()
+        }
+        if isRefusing { for channel: any Channel in connections.all { channel.close(promise: nil) } }
     }
 
     /// Where it listens, in the order of the addresses given to `bind`; ports that were 0 are real here.

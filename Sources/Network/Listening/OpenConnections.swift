@@ -6,19 +6,34 @@ final class OpenConnections: Sendable {
     private struct State {
         var open: [ObjectIdentifier: any Channel] = [:]
         var isDraining = false
+        var isServing: Bool
+        var isRefusing: Bool = false
         var waiting: [UInt64: CheckedContinuation<Void, Never>] = [:]
         var lastWaiting: UInt64 = 0
     }
     private let limit: Int
-    private let state = Mutex(State())
+    private let state: Mutex<State>
 
-    init(limit: Int) { self.limit = limit }
+    init(limit: Int, isServing: Bool = true) {
+        self.limit = limit
+        state = Mutex(State(isServing: isServing))
+    }
 
     var count: Int { state.withLock { $0.open.count } }
     var all: [any Channel] { state.withLock { Array($0.open.values) } }
     var isDraining: Bool { state.withLock { $0.isDraining } }
 
     func beginDraining() { state.withLock { $0.isDraining = true } }
+
+    func beginServing() { state.withLock { $0.isServing = true } }
+
+    /// Returns whether the listeners must take connections from the kernel, to serve them or to close them.
+    func setRefusing(_ isRefusing: Bool) -> Bool {
+        state.withLock { (state: inout State) in
+            state.isRefusing = isRefusing
+            return isRefusing || state.isServing
+        }
+    }
 
     /// Returns when no connection is open, or after `limit`.
     func empty(within limit: Duration) async {
@@ -37,11 +52,11 @@ final class OpenConnections: Sendable {
         }
     }
 
-    /// False when there are too many already.
+    /// False when there are too many already, or when no client is served.
     func insert(_ channel: any Channel) -> Bool {
         let key = ObjectIdentifier(channel)
         let isWelcome = state.withLock { state in
-            guard state.open.count < limit else { return false }
+            guard state.open.count < limit, state.isServing, !state.isRefusing else { return false }
             state.open[key] = channel
             return true
         }

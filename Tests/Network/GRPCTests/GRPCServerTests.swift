@@ -150,6 +150,30 @@ import Testing
         await server.stop(grace: .zero)
     }
 
+    @Test(
+        "a listener that refuses closes old, waiting and new connections, and can serve again",
+        arguments: [true, false])
+    func refuses(acceptsAtOnce: Bool) async throws {
+        var options = GRPCServer.Options()
+        options.listening.acceptsAtOnce = acceptsAtOnce
+        let server = try await GRPCServer.bind(
+            to: [Self.loopback], group: MultiThreadedEventLoopGroup.singleton, options: options
+        ) { _ in EchoService() }
+        let bootstrap = ClientBootstrap(group: MultiThreadedEventLoopGroup.singleton)
+        let early = try await bootstrap.connect(to: server.localAddresses[0]).get()
+        while acceptsAtOnce, server.connectionCount == 0 { await Task.yield() }
+        try await server.listener.setRefusing(true)
+        try await early.closeFuture.get()
+        try await bootstrap.connect(to: server.localAddresses[0]).get().closeFuture.get()
+
+        try await server.listener.setRefusing(false)
+        if !acceptsAtOnce { try await server.accept() }
+        let client = try await GRPCTestClient.connect(to: server.localAddresses[0])
+        #expect(try await client.unary("/test.Echo/Unary", [1]).messages == [[1]])
+        try await client.close()
+        await server.stop(grace: .zero)
+    }
+
     @Test("a drain serves who has connected and says nothing yet, and ends when everybody has gone")
     func drainServesTheFirstRequest() async throws {
         var options = GRPCServer.Options()

@@ -5,7 +5,7 @@ import NIOPosix
 /// Where questions about names come in, in packets and over connections.
 package struct NameListener {
     private let packets: [any Channel]
-    private let connections: ClientListener
+    package let connections: ClientListener
 
     /// Takes all addresses or none; throws `ClientListener.ListenError`. Connections are taken from `open` on.
     package static func listen(

@@ -1,5 +1,6 @@
 import ChubbyProtocol
 import Coordination
+import Listening
 import NIOCore
 
 /// All doors of one process.
@@ -52,6 +53,13 @@ struct FrontDoors: Sendable {
 
     func openDuringClusterSearch() async throws {
         for door in doors { try await door.openDuringClusterSearch() }
+    }
+
+    /// See `ClientListener.setRefusing`.
+    func setRefusing(_ isRefusing: Bool) async throws {
+        for listener: ClientListener in doors.flatMap(\.listeners) {
+            try await listener.setRefusing(isRefusing)
+        }
     }
 
     func drain(limit: Duration) async {

@@ -2,6 +2,7 @@ import ChubbyProtocol
 import CommandSupport
 import Coordination
 import Endpoints
+import Listening
 import NIOCore
 import Runtime
 import ServerConfiguration
@@ -89,6 +90,9 @@ protocol FrontDoor: Sendable {
     var welcome: Welcome? { get }
     /// Whether clients are heard only once there is a leader and the cluster knows what they are told of the member.
     var waitsForCluster: Bool { get }
+
+    /// The TCP listeners that the server has bound for these clients.
+    var listeners: [ClientListener] { get }
 
     /// The open ports, for the table in the startup log.
     func summaries(of service: any CoordinationService) -> [ListenerSummary]

@@ -76,8 +76,14 @@ struct RunningServer {
     /// Throws an `Interruption`.
     private func wait(for stage: Readiness) throws {
         let catchUp: CatchUpCheck? = stage == .ready ? CatchUpCheck(of: server) : nil
+        var isRefusing: Bool = false
         while true {
             let readiness: Readiness = server.readiness(hasCaughtUp: catchUp?.poll() ?? false)
+            if isRefusing != (readiness == .aside) {
+                isRefusing.toggle()
+                try parts.wait { [listeners, isRefusing] in try await listeners.doors.setRefusing(isRefusing)
+                }
+            }
             // A server that has failed during its start still has a status, but must not say that it serves.
             let pause: Int = readiness >= stage ? 0 : readiness == .aside || stage == .ready ? 20 : 5
             if let interruption: Interruption = parts.interruption(withinMilliseconds: pause) {

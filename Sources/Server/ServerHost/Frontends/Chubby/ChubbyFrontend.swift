@@ -126,6 +126,8 @@ private struct ChubbyDoor: FrontDoor {
             settings.encryption?.clientCertificates == .need ? [ListenerSummary.certificate] : [])
     }
 
+    var listeners: [ClientListener] { server.map { [$0.listener] } ?? [] }
+
     var waitsForCluster: Bool { true }
 
     func open(_ service: any CoordinationService, on _: any EventLoop) async throws {

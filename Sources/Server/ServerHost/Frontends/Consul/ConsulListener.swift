@@ -110,6 +110,8 @@ struct ConsulListener: FrontDoor {
                 "consul-gossip", gossip?.host?.localAddresses, .off, gossipKey, servesData: false)
     }
 
+    var listeners: [ClientListener] { [clients, secureClients, names?.connections].compactMap(\.self) }
+
     var waitsForCluster: Bool { true }
 
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {

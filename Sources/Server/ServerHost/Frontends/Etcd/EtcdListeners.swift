@@ -125,6 +125,8 @@ final class EtcdListeners: FrontDoor {
             + settings.metricsURLs.map { summary("metrics", $0, servesData: false) }
     }
 
+    var listeners: [ClientListener] { servers.map(\.listener) }
+
     /// As with etcd.
     var waitsForCluster: Bool { true }
 

@@ -140,7 +140,7 @@ final class ZooKeeperListeners: FrontDoor {
     /// Operators ask how a server stands that has no leader yet, and clients wait for one.
     var waitsForCluster: Bool { false }
 
-    private var listeners: [ClientListener] { [clients, secureClients, admin, metrics].compactMap(\.self) }
+    var listeners: [ClientListener] { [clients, secureClients, admin, metrics].compactMap(\.self) }
 
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws {
         settings.quorum?.security.admitMembers(of: service)
