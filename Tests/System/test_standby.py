@@ -180,6 +180,28 @@ def test_a_forced_promotion_stops_the_primary_when_it_returns_but_not_a_restored
         put(first)
 
 
+def test_a_member_that_has_missed_the_detachment_of_a_standby_cannot_stop_its_cluster():
+    with Secured(Mix(), size=3) as primary, Standby(addresses(primary)) as standby:
+        new, (stale, *others) = standby.members[0], primary.members
+        new.kill()
+        stale.stop()
+        put(others[0])
+        migrate(others[0], "abort", "--yes")
+        new.start()
+        migrate(new, "cutover", "--yes", "--force")
+
+        # The others get its announcement when they continue, and it gets no leader.
+        for member in others:
+            member.signal(signal.SIGSTOP)
+        stale.start()
+        wait_for_log(stale, REPLACED)
+        for member in others:
+            member.signal(signal.SIGCONT)
+        refused(stale, REPLACED)
+        for member in others:
+            put(member)
+
+
 def test_a_planned_cutover_leaves_the_primary_running_and_can_be_undone_there():
     with Secured(Mix()) as primary, Standby(addresses(primary)) as standby:
         old, new = primary.members[0], standby.members[0]

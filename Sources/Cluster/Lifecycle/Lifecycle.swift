@@ -133,7 +133,9 @@ package struct Lifecycle: Hashable, Sendable {
         guard let own else { return }
         guard !heard.cluster.hasSameHistory(as: own.cluster) else {
             guard isAuthentic else { return }
-            exit = heard.replacement.map(ExitReason.replaced)
+            // A member that has missed the detachment of a standby stops for its promotion, but must not stop the others.
+            let isOutdated: Bool = heard.replacement?.kind == .promotion && heard.standby != own.standby
+            if !isOutdated { exit = heard.replacement.map(ExitReason.replaced) }
             // That member has asked already, and keeps asking.
             if heard.servesClients, heard.hasQuorum { hasAsked = true }
             return

@@ -2,7 +2,7 @@
 package enum Readiness: Comparable, Hashable, Sendable {
     /// The server asks its members whether the cluster has been replaced. Only the admin API responds.
     case asking
-    /// The server has found a successor of its cluster, or has no quorum beside a cluster that has one.
+    /// The server has found a successor of its cluster, or has no quorum beside a cluster that has one. It refuses clients.
     case aside
     /// A quota would miss the data in the store.
     case measuring

@@ -11,6 +11,8 @@ package struct ServerStatus: Hashable, Sendable {
     package var joinList: [String] = []
     /// Whether the server knows a leader.
     package var hasQuorum: Bool = false
+    /// Identifies the standby that is attached to the cluster, as far as the server knows.
+    package var standby: UInt64?
 
     // `Lifecycle.status` sets the remaining fields.
 

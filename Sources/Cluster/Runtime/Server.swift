@@ -138,7 +138,8 @@ package final class Server: CoordinationService, @unchecked Sendable {
             options, own: identity.memberID,
             settings: Lifecycle.Settings(
                 electionTimeout: options.electionTimeout, isRestart: storage.formation.known != nil,
-                hasStandby: recovery.member.applier.ledger.migration.standby != nil), board: board)
+                hasStandby: recovery.member.applier.ledger.migration.standby != nil), board: board,
+            store: store)
 
         let inbox = inbox
         importer = CheckpointImporter(stores: folders, families: options.families, report: report) {

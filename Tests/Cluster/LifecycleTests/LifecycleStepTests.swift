@@ -152,6 +152,18 @@ import Testing
         #expect(accident.isAccident(beside: recovered))
     }
 
+    @Test(
+        "a member's word of a promotion stops only those that have the same standby",
+        arguments: [nil, 7, 8] as [UInt64?])
+    func relayedPromotion(standby: UInt64?) throws {
+        var (called, own) = (real, real)
+        (called.standby, called.hasQuorum, own.standby) = (7, false, standby)
+        var (first, second) = (Server(called), Server(own))
+        first.step(.standbyPromoted(address: "there"))
+        second.hear(try #require(first.core.status))
+        #expect((second.core.exit != nil) == (standby == 7))
+    }
+
     @Test("a promoted standby stops the cluster, and the first reason stays")
     func promotion() {
         var server = Server(real)

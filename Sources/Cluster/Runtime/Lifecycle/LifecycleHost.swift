@@ -9,15 +9,19 @@ final class LifecycleHost: Sendable {
     let exchange: StatusExchange
     private let core: Mutex<Lifecycle>
     private let board: StatusBoard
+    private let store: CurrentStore
     private let server: Roster.Entry
     private let token: UInt64
     private let joinList: [String]
 
-    init(_ options: ServerOptions, own: ProcessID, settings: Lifecycle.Settings, board: StatusBoard) {
+    init(
+        _ options: ServerOptions, own: ProcessID, settings: Lifecycle.Settings, board: StatusBoard,
+        store: CurrentStore
+    ) {
         let report: BootstrapAgreement.Report = options.joinReport()
         core = Mutex(Lifecycle(settings, at: MonotonicClock.now()))
         exchange = StatusExchange(options)
-        self.board = board
+        (self.board, self.store) = (board, store)
         server = Roster.Entry(id: own, name: options.name, peerURLs: report.candidate.peerURLs)
         token = report.token
         joinList = PeerURL.valid(in: options.join?.urls ?? []).map(\.description).sorted()
@@ -45,6 +49,7 @@ final class LifecycleHost: Sendable {
         var status = ServerStatus(cluster: cluster, server: server, members: network.roster.members)
         let member: MemberGlance = board.current.member
         (status.token, status.joinList, status.hasQuorum) = (token, joinList, member.leader != nil)
+        status.standby = try? store.read { try StandbyLinks(from: $0).standby }
         return step(
             .observed(status, leaderHeard: member.leaderHeard, isLeader: member.isLeading), in: network
         )

@@ -18,7 +18,8 @@ struct StatusMessage: Hashable, Sendable {
             bytes.appendLittleEndian(number)
         }
         bytes += [status.hasQuorum ? 1 : 0, status.servesClients ? 1 : 0]
-        for list: [UInt64] in [status.cluster.predecessors, status.confirmedAgainst] {
+        let standbys: [UInt64] = status.standby.map { [$0] } ?? []
+        for list: [UInt64] in [status.cluster.predecessors, status.confirmedAgainst, standbys] {
             bytes.appendLittleEndian(UInt32(list.count))
             for number: UInt64 in list { bytes.appendLittleEndian(number) }
         }
@@ -49,18 +50,19 @@ extension StatusMessage {
         )
         let (hasQuorum, servesClients): (Bool, Bool) = try (reader.byte() == 1, reader.byte() == 1)
         let (predecessors, confirmed): ([UInt64], [UInt64]) = try (numbers(), numbers())
+        let standbys: [UInt64] = try numbers()
         let joinList: [String] = try reader.urls()
         let (kind, evidence): (Int, String) = try (Int(reader.byte()), reader.line())
         let entries: [Roster.Entry] = try reader.counted().withUnsafeBytes { try Roster(decoding: $0) }
             .members
-        guard let server: Roster.Entry = entries.first, kind <= Self.kinds.count else {
+        guard let server: Roster.Entry = entries.first, kind <= Self.kinds.count, standbys.count <= 1 else {
             throw PeerProtocolError.malformed
         }
         status = ServerStatus(
             cluster: ClusterIdentity(clusterID: clusterID, formation: formation, predecessors: predecessors),
             server: server, members: Array(entries.dropFirst()))
         (status.token, status.joinList, status.confirmedAgainst) = (token, joinList, confirmed)
-        (status.hasQuorum, status.servesClients) = (hasQuorum, servesClients)
+        (status.hasQuorum, status.servesClients, status.standby) = (hasQuorum, servesClients, standbys.first)
         if kind > 0 { status.replacement = Replacement(Self.kinds[kind - 1], evidence: evidence) }
     }
 }
