@@ -8,7 +8,8 @@ extension MemberRun {
     /// Writes and reads at every member, once connections that faults have left half open are given up.
     mutating func serveCalmly() throws(Violation) {
         let begin = cluster.now + plan.host.replica.electionTimeout * 4
-        try advance { $0.cluster.now >= begin }
+        // A member whose disk has just been full refuses requests, but must come back by itself.
+        try advance { $0.cluster.now >= begin && !$0.hasWithdrawnMember }
         let before = leaders
         unserved = isRepairOfOutvotedStorePending ? nil : []
         for process in servants {
@@ -52,13 +53,17 @@ extension MemberRun {
     /// An outvoted member also serves nobody until its store is replaced.
     mutating func noteUnrest(_ point: MemberPoint) {
         let excuses: [MemberPoint] = [
-            .syncFailed, .pointWithoutRoom, .storeMadeAnew, .checkpointInstalled, .storeOutvoted,
+            .syncFailed, .pointWithoutRoom, .storeMadeAnew, .checkpointInstalled, .storeOutvoted, .withdrew,
         ]
         if excuses.contains(point) { unserved = nil }
     }
 
     /// The round of the ballot that each member follows.
     private var leaders: [UInt64?] { members.map { cluster[$0]?.member?.glance.ballotRound } }
+
+    private var hasWithdrawnMember: Bool {
+        members.contains { cluster[$0]?.member?.participation == .withdrawn }
+    }
 
     private func isAtRest(_ process: ProcessID) -> Bool {
         judge.applied(at: process) == judge.last && cluster[process]?.member?.hasCompactionLeft == false
