@@ -54,10 +54,7 @@ def scratch(name):
     return os.path.join(places.ROOT, ".build-examples" if uses_sockets(name) else f".build-example-{name}")
 
 
-# An example without sockets compiles the libraries once more, which takes minutes.
-@pytest.mark.parametrize("name", [
-    name if uses_sockets(name) else pytest.param(name, marks=long if name in EXPLORED else pytest.mark.release)
-    for name in PACKAGES])
+@pytest.mark.parametrize("name", [pytest.param(name, marks=long) if name in EXPLORED else name for name in PACKAGES])
 def test_an_example_builds_and_runs(name):
     if name in EXPLORED:
         explorers.explore(os.path.join(EXAMPLES, name), scratch(name), EXPLORED[name])

@@ -104,7 +104,6 @@ def test_a_full_quota_refuses_puts_serves_the_rest_and_can_be_emptied():
         print(f"full after {count} puts of {len(VALUE)} bytes")
 
 
-@pytest.mark.release
 @pytest.mark.skipif(options.SERVER != "synod", reason="etcd ends when its disk is full")
 @pytest.mark.parametrize("is_shared", [False, True], ids=["own-disk", "defragmentation-without-a-free-page"])
 def test_a_full_disk_refuses_puts_serves_the_rest_and_can_be_emptied(is_shared):

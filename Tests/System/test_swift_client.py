@@ -89,6 +89,7 @@ def test_watches_get_every_change_once_and_locks_have_one_holder_while_members_a
         print(f"{strikes} kills; {quarters} MB; " + "; ".join(line for line in tests.lines if line.startswith(("watched: ", "soaked: "))))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("kind", ["synod", "etcd-3.5"])
 def test_a_leader_is_fenced_and_follows_its_file_while_members_are_killed_in_turn(kind: str) -> None:
     with Cell(3, "--chubby-lease=4s") as cell, Cluster(kind, 1) as other:
