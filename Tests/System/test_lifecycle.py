@@ -146,6 +146,8 @@ def test_a_starting_server_does_what_the_manual_says():
 def test_a_serving_member_without_a_quorum_steps_aside_and_serves_again():
     with grown(2) as cluster:
         first, second = cluster.members
+        # Without a quorum, the member could not learn later that the put is committed.
+        has_key(second)
         with hidden(second):
             wipe(first)
             first.start()

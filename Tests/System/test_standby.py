@@ -188,6 +188,7 @@ def test_a_member_that_has_missed_the_detachment_of_a_standby_cannot_stop_its_cl
         put(others[0])
         migrate(others[0], "abort", "--yes")
         new.start()
+        until(PATIENCE, lambda: "not attached" in (migration.status(new).get("problem") or ""), "the standby does not start")
         migrate(new, "cutover", "--yes", "--force")
 
         # The others get its announcement when they continue, and it gets no leader.

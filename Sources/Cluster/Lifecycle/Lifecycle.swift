@@ -22,11 +22,9 @@ package struct Lifecycle: Hashable, Sendable {
         /// Whether the data directory belonged to a formed cluster before this start. A new member has just been in
         /// contact with its cluster, and need not ask.
         let isRestart: Bool
-        /// Whether a standby follows the cluster. Its address is unknown, so a starting server listens for it.
-        let hasStandby: Bool
 
-        package init(electionTimeout: TimeSpan, isRestart: Bool, hasStandby: Bool) {
-            (self.electionTimeout, self.isRestart, self.hasStandby) = (electionTimeout, isRestart, hasStandby)
+        package init(electionTimeout: TimeSpan, isRestart: Bool) {
+            (self.electionTimeout, self.isRestart) = (electionTimeout, isRestart)
         }
     }
 
@@ -52,7 +50,7 @@ package struct Lifecycle: Hashable, Sendable {
 
     /// A rival that is silent for this long is forgotten.
     package static let memory: TimeSpan = .seconds(10)
-    /// A promoted standby calls at least twice in this time.
+    /// A standby's address is unknown, so a starting server listens for it. A promoted one calls at least twice in this time.
     package static let standbyListeningTime: TimeSpan = .seconds(3)
     /// After this time a server without a leader serves what it can, so that an operator can ask what it lacks.
     package static let leaderPatience: TimeSpan = .seconds(5)
@@ -67,7 +65,7 @@ package struct Lifecycle: Hashable, Sendable {
     private var quorumSeenAt: Instant
     private var askedMembers: [ProcessID] = []
     private var hasAsked: Bool
-    private var progress = StartProgress()
+    private var progress = StartProgress(mayHaveStandby: true)
     private var rivals: [Rival] = []
 
     /// It never falls once it has reached `.serving`.
@@ -180,7 +178,7 @@ package struct Lifecycle: Hashable, Sendable {
 
     private func isDoneAsking(at now: Instant) -> Bool {
         own != nil && unaskedMembers.isEmpty
-            && (!settings.hasStandby || startedAt + Self.standbyListeningTime <= now)
+            && (!progress.mayHaveStandby || startedAt + Self.standbyListeningTime <= now)
     }
 
     private func nextReadiness(at now: Instant) -> Readiness {

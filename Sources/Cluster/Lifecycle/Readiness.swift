@@ -22,8 +22,14 @@ package struct StartProgress: Hashable, Sendable {
     package var isPublished: Bool
     /// Whether the member has caught up, and has lost no vote.
     package var canVote: Bool
+    /// False once the member has caught up and knows of no standby. Before that, its store may lack the standby's attachment.
+    package var mayHaveStandby: Bool
 
-    package init(isMeasured: Bool = false, isPublished: Bool = false, canVote: Bool = false) {
+    package init(
+        isMeasured: Bool = false, isPublished: Bool = false, canVote: Bool = false,
+        mayHaveStandby: Bool = false
+    ) {
         (self.isMeasured, self.isPublished, self.canVote) = (isMeasured, isPublished, canVote)
+        self.mayHaveStandby = mayHaveStandby
     }
 }

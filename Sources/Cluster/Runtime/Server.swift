@@ -137,9 +137,8 @@ package final class Server: CoordinationService, @unchecked Sendable {
         lifecycle = LifecycleHost(
             options, own: identity.memberID,
             settings: Lifecycle.Settings(
-                electionTimeout: options.electionTimeout, isRestart: storage.formation.known != nil,
-                hasStandby: recovery.member.applier.ledger.migration.standby != nil), board: board,
-            store: store)
+                electionTimeout: options.electionTimeout, isRestart: storage.formation.known != nil),
+            board: board, store: store)
 
         let inbox = inbox
         importer = CheckpointImporter(stores: folders, families: options.families, report: report) {

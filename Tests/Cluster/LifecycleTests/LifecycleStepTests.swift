@@ -11,9 +11,9 @@ import Testing
         var core: Lifecycle
         var own: ServerStatus
 
-        init(_ own: ServerStatus, isRestart: Bool = false, hasStandby: Bool = false) {
+        init(_ own: ServerStatus, isRestart: Bool = false) {
             let settings = Lifecycle.Settings(
-                electionTimeout: .seconds(1), isRestart: isRestart, hasStandby: hasStandby)
+                electionTimeout: .seconds(1), isRestart: isRestart)
             (core, self.own) = (Lifecycle(settings, at: .zero), own)
             observe(at: 0)
         }
@@ -220,7 +220,8 @@ import Testing
         var server = Server(real, isRestart: true)
         let steps: [(input: Lifecycle.Input, readiness: Readiness)] = [
             (.asked(ProcessID(1)), .asking),
-            (.asked(ProcessID(3)), .measuring),
+            (.asked(ProcessID(3)), .asking),
+            (.progressed(StartProgress()), .measuring),
             (.progressed(StartProgress(isMeasured: true)), .waitingForLeader),
             (.progressed(StartProgress(isMeasured: true, isPublished: true)), .serving),
             (.progressed(StartProgress(isMeasured: true)), .serving),
@@ -252,13 +253,14 @@ import Testing
 
     @Test("a restarted server listens for its standby, unless a member that serves has done so")
     func standby() {
-        var alone = Server(accident, isRestart: true, hasStandby: true)
+        var alone = Server(accident, isRestart: true)
+        alone.step(.progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)))
         alone.observe(at: 2)
         #expect(alone.core.readiness == .asking)
         alone.observe(at: 3)
-        #expect(alone.core.readiness == .measuring)
+        #expect(alone.core.readiness == .serving)
 
-        var server = Server(real, isRestart: true, hasStandby: true)
+        var server = Server(real, isRestart: true)
         var member: ServerStatus = real
         server.hear(member)
         member.servesClients = true

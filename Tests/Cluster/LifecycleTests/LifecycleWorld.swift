@@ -194,7 +194,7 @@ struct LifecycleWorld: Hashable, Sendable {
     private mutating func run(_ server: Int, isRestart: Bool) {
         guard let cluster: Int = servers[server].disk?.cluster else { return }
         let settings = Lifecycle.Settings(
-            electionTimeout: .seconds(1), isRestart: isRestart, hasStandby: false)
+            electionTimeout: .seconds(1), isRestart: isRestart)
         servers[server].process = Process(
             core: Lifecycle(settings, at: now), cluster: cluster,
             history: History(quorumPeriod: periods, unasked: isRestart ? clusters[cluster].voters : []))

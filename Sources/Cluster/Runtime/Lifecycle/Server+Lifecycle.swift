@@ -10,7 +10,7 @@ extension Server {
     /// The servers of other clusters that were heard within `Lifecycle.memory`.
     package var conflicts: [Conflict] { lifecycle.current.conflicts }
 
-    /// - Parameter hasCaughtUp: whether the member has applied everything that was committed when it began to serve.
+    /// - Parameter hasCaughtUp: whether the member has applied everything that was committed when it started.
     package func readiness(hasCaughtUp: Bool) -> Readiness {
         let status: ServiceStatus = status
         let isKnown: Bool =
@@ -20,10 +20,10 @@ extension Server {
         // A member that is behind may be looking at an outdated configuration.
         let canVote: Bool =
             hasCaughtUp && !status.membersWithoutVote.contains(status.memberID) && !status.isRepairingWAL
-        lifecycle.observe(in: network)
+        let standby: UInt64? = lifecycle.observe(in: network)?.standby
         let progress = StartProgress(
             isMeasured: isMeasured, isPublished: status.leaderID != 0 && isKnown && isMeasured,
-            canVote: canVote)
+            canVote: canVote, mayHaveStandby: !hasCaughtUp || standby != nil)
         return lifecycle.step(.progressed(progress), in: network).readiness
     }
 

@@ -75,7 +75,7 @@ struct RunningServer {
 
     /// Throws an `Interruption`.
     private func wait(for stage: Readiness) throws {
-        let catchUp: CatchUpCheck? = stage == .ready ? CatchUpCheck(of: server) : nil
+        let catchUp: CatchUpCheck? = stage == .serving ? nil : CatchUpCheck(of: server)
         var isRefusing: Bool = false
         while true {
             let readiness: Readiness = server.readiness(hasCaughtUp: catchUp?.poll() ?? false)
