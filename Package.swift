@@ -274,7 +274,7 @@ let modules: [Module] = [
         "ServerHost", in: .server, layer: 10,
         uses: """
             AdminAPI Automata CJemalloc CLinux CResolver ChubbyDialect ChubbyProtocol CommandSupport
-            ConsulAgent ConsulCLI ConsulDialect Coordination Endpoints EtcdDialect FileAccess GRPC HTTP
+            ConsulAgent ConsulCLI ConsulDialect Coordination DNS Endpoints EtcdDialect FileAccess GRPC HTTP
             LMDBStore Lifecycle Listening Migration NIOCore NIOPosix Runtime ScheduledBackups
             ServerConfiguration TLS TextForms WriteAheadLog ZooKeeperDialect
             """),

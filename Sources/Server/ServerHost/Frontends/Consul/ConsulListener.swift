@@ -2,6 +2,7 @@ import CommandSupport
 import ConsulAgent
 import ConsulDialect
 import Coordination
+import DNS
 import Lifecycle
 import Listening
 import NIOCore
@@ -58,9 +59,8 @@ struct ConsulListener: FrontDoor {
                 settings.names, "DNS", "listen-consul-dns", settings.needsNames, notice
             ) { addresses in
                 try await NameListener.listen(on: addresses, loops) { question, loop, isWhole in
-                    // Whoever asks before there is a server asks again.
                     slot.serverIfOpen?.answer(toQuestion: question, on: loop, isWhole: isWhole)
-                        ?? loop.makeSucceededFuture(nil)
+                        ?? loop.makeSucceededFuture(serverFailure(for: question))
                 }
             }
             return ConsulListener(
@@ -71,6 +71,11 @@ struct ConsulListener: FrontDoor {
             await secureClients?.stop(grace: .zero)
             throw error
         }
+    }
+
+    /// The response of a server that does not serve yet, or has stepped aside. It makes a resolver ask the next one at once.
+    private static func serverFailure(for packet: [UInt8]) -> [UInt8]? {
+        (try? DomainQuestion(packet)).map { DomainAnswer(.failed).encoded(to: $0, limit: 512) }
     }
 
     /// Nil where there is no address, or only a standard one that is somebody else's.
