@@ -3,12 +3,13 @@
 import os
 import shutil
 import signal
+import socket
 from pathlib import Path
 
 import pytest
 from harness import places
-from harness.admin import admin
-from harness.servers import Cluster, until
+from harness.admin import admin, refusal
+from harness.servers import Cluster, free_port, until
 from test_autopilot import eventually
 from test_joining import (
     PATIENCE,
@@ -157,6 +158,33 @@ def test_a_serving_member_without_a_quorum_steps_aside_and_serves_again():
         put_other(first)
         first.kill()
         until(PATIENCE, lambda: second.gateway.range("key", serializable=True).get("kvs"), "the member stays aside")
+
+
+def test_a_server_that_has_stepped_aside_fails_dns_queries_and_cannot_be_recovered():
+    with grown(2) as cluster:
+        first, stale = cluster.members
+        stale.kill()
+        wipe(first)
+        first.start()
+        put_other(first)
+        # The other cluster has none of the stale server's members in the end.
+        later = start(new(cluster), [first])
+        wait_for_voters([first, later])
+        make_leave(first)
+        later.kill()
+        start(later, [stale])
+        put_other(later)
+
+        port = free_port()
+        stale.told = [*stale.told, f"--listen-consul-dns=127.0.0.1:{port}"]
+        restart(stale)
+        wait_for_log(stale, ASIDE)
+        assert "is running in a separate cluster" in refusal(stale, "recover", "--yes")
+        with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as resolver:
+            resolver.settimeout(PATIENCE)
+            resolver.sendto(b"\0\7\1\0\0\1\0\0\0\0\0\0\6consul\7service\6consul\0\0\1\0\1", ("127.0.0.1", port))
+            response, server_failure = resolver.recv(512), 2
+        assert response[:2] == b"\0\7" and response[3] & 15 == server_failure
 
 
 def test_a_successor_stops_a_running_site_through_a_member_that_joined_later(tmp_path):

@@ -74,6 +74,11 @@ extension AdminServer {
                 "the cluster has a leader, so no recovery is needed; run synod admin doctor. If the majority "
                     + "has only just failed, try again in a few seconds")
         }
+        if let other: ConflictingServer = report.configuration.conflicts.first(where: { $0.kind != .stale }) {
+            throw AdminFailure.conflict(
+                "\(other.label) at \(other.address) is running in a separate cluster, so both would accept writes after "
+                    + "a recovery. " + ClusterSurvey.separateClusterRemedy)
+        }
         if let fault: Finding = report.storageFaults.first(where: {
             ["files-missing", "disk-full"].contains($0.check)
         }) {
