@@ -188,8 +188,10 @@ package struct Lifecycle: Hashable, Sendable {
         let hasSuccessor: Bool =
             own.map { own in rivals.contains { $0.status.cluster.succeeds(own.cluster) } } ?? false
         if isOutnumbered || hasSuccessor { return .aside }
-        guard hasAsked else { return .asking }
+        // A member that knows of no standby says on ZooKeeper's ports that it has no leader, even while it listens for one.
+        guard hasAsked || own != nil && unaskedMembers.isEmpty && own?.standby == nil else { return .asking }
         guard progress.isMeasured else { return .measuring }
+        guard hasAsked else { return .waitingForLeader }
         return progress.isPublished || startedAt + Self.leaderPatience <= now ? .serving : .waitingForLeader
     }
 }

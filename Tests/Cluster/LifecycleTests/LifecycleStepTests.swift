@@ -220,8 +220,11 @@ import Testing
         var server = Server(real, isRestart: true)
         let steps: [(input: Lifecycle.Input, readiness: Readiness)] = [
             (.asked(ProcessID(1)), .asking),
-            (.asked(ProcessID(3)), .asking),
-            (.progressed(StartProgress()), .measuring),
+            (.asked(ProcessID(3)), .measuring),
+            (
+                .progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)),
+                .waitingForLeader
+            ),
             (.progressed(StartProgress(isMeasured: true)), .waitingForLeader),
             (.progressed(StartProgress(isMeasured: true, isPublished: true)), .serving),
             (.progressed(StartProgress(isMeasured: true)), .serving),
@@ -253,7 +256,9 @@ import Testing
 
     @Test("a restarted server listens for its standby, unless a member that serves has done so")
     func standby() {
-        var alone = Server(accident, isRestart: true)
+        var primary: ServerStatus = accident
+        primary.standby = 7
+        var alone = Server(primary, isRestart: true)
         alone.step(.progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)))
         alone.observe(at: 2)
         #expect(alone.core.readiness == .asking)

@@ -75,10 +75,10 @@ struct RunningServer {
 
     /// Throws an `Interruption`.
     private func wait(for stage: Readiness) throws {
-        let catchUp: CatchUpCheck? = stage == .serving ? nil : CatchUpCheck(of: server)
+        let catchUp = CatchUpCheck(of: server)
         var isRefusing: Bool = false
         while true {
-            let readiness: Readiness = server.readiness(hasCaughtUp: catchUp?.poll() ?? false)
+            let readiness: Readiness = server.readiness(hasCaughtUp: catchUp.poll())
             if isRefusing != (readiness == .aside) {
                 isRefusing.toggle()
                 try parts.wait { [listeners, isRefusing] in try await listeners.doors.setRefusing(isRefusing)
