@@ -80,7 +80,7 @@ import Testing
         let bytes = Array(text.utf8)
         var start = 0
         while start < bytes.count {
-            splitter.take(bytes[start..<min(start + step, bytes.count)], into: &values)
+            splitter.take(Array(bytes[start..<min(start + step, bytes.count)]), into: &values)
             start += step
         }
         #expect(

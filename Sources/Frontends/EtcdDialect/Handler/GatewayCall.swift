@@ -55,7 +55,7 @@ final class GatewayCall: GRPCCall {
     func onBody(_ bytes: ByteBuffer, limit: Int) {
         guard !isOver else { return }
         var complete: [[UInt8]] = []
-        values.take(bytes.readableBytesView, into: &complete)
+        values.take([UInt8](buffer: bytes), into: &complete)
         for json in complete { take(json) }
         if values.pendingBytes > limit {
             fail(GRPCStatus(.resourceExhausted, "grpc: received message larger than max"))

@@ -12,8 +12,20 @@ struct JSONValueSplitter {
 
     /// Takes bytes and appends the values that they complete. A bare word or number is complete only at the
     /// next byte that cannot belong to it, or at the end.
-    mutating func take(_ bytes: some Sequence<UInt8>, into values: inout [[UInt8]]) {
-        for byte in bytes { take(byte, into: &values) }
+    mutating func take(_ bytes: [UInt8], into values: inout [[UInt8]]) {
+        let (quote, backslash, end) = (UInt8(ascii: "\""), UInt8(ascii: "\\"), bytes.count)
+        var index = 0
+        while index < end {
+            // Most of a large request is the inside of a string, which is copied in one piece.
+            if isInString, !isEscaped {
+                let start: Int = index
+                while index < end, bytes[index] != quote, bytes[index] != backslash { index += 1 }
+                value.append(contentsOf: bytes[start..<index])
+                if index == end { return }
+            }
+            take(bytes[index], into: &values)
+            index += 1
+        }
     }
 
     /// The stream is at its end: a bare word or number that stood last.
