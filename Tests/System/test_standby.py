@@ -7,6 +7,7 @@ import signal
 import socket
 import subprocess
 import threading
+import time
 from pathlib import Path
 
 import pytest
@@ -24,6 +25,7 @@ from test_store_repair import metric
 
 REPLACED = "has been replaced by its promoted standby"
 UNRELATED = "is not this cluster's primary, and it keeps running"
+LISTENING_SECONDS = 3
 
 
 class Standby(Secured):
@@ -316,3 +318,19 @@ def test_a_promotion_keeps_the_term_and_the_consul_services_of_the_servers():
 
             until(PATIENCE, lambda: nodes("consul") == ["other"], "the standby's server does not replace the primary's")
             assert nodes("web") == [old.name]
+
+
+def test_a_wiped_member_of_a_replaced_primary_opens_no_session_before_the_standby_could_call():
+    with Secured(Mix(), size=3) as primary, Standby(addresses(primary)) as standby:
+        new, wiped = standby.members[0], primary.members[0]
+        for member in primary.members:
+            member.stop()
+        migrate(new, "cutover", "--yes", "--force")
+        # Its call would stop the primary at some moment within the time for which the members listen.
+        new.kill()
+        shutil.rmtree(wiped.directory)
+        started = time.monotonic()
+        for member in primary.members:
+            member.start()
+        until(PATIENCE, lambda: opens_sessions(f"127.0.0.1:{wiped.ports['zookeeper']}"), "the member opens no session")
+        assert time.monotonic() - started >= LISTENING_SECONDS

@@ -20,7 +20,7 @@ package struct Lifecycle: Hashable, Sendable {
     package struct Settings: Hashable, Sendable {
         let electionTimeout: TimeSpan
         /// Whether the data directory belonged to a formed cluster before this start. A new member has just been in
-        /// contact with its cluster, and need not ask.
+        /// contact with its cluster, and need not ask. It still listens for a standby.
         let isRestart: Bool
 
         package init(electionTimeout: TimeSpan, isRestart: Bool) {
@@ -64,7 +64,10 @@ package struct Lifecycle: Hashable, Sendable {
     /// When the server last had a quorum, or else when it started.
     private var quorumSeenAt: Instant
     private var askedMembers: [ProcessID] = []
+    /// Whether no member can still tell the server that its cluster has been replaced.
     private var hasAsked: Bool
+    /// Whether a promoted standby has had the time to call, or there is none.
+    private var hasListened: Bool = false
     private var progress = StartProgress(mayHaveStandby: true)
     private var rivals: [Rival] = []
 
@@ -92,7 +95,8 @@ package struct Lifecycle: Hashable, Sendable {
         case .progressed(let latest): progress = latest
         }
         exit = exit ?? requiredExit(at: now)
-        hasAsked = hasAsked || isDoneAsking(at: now)
+        hasAsked = hasAsked || own != nil && unaskedMembers.isEmpty
+        hasListened = hasListened || !progress.mayHaveStandby || startedAt + Self.standbyListeningTime <= now
         readiness = nextReadiness(at: now)
     }
 
@@ -134,8 +138,8 @@ package struct Lifecycle: Hashable, Sendable {
             // A member that has missed the detachment of a standby stops for its promotion, but must not stop the others.
             let isOutdated: Bool = heard.replacement?.kind == .promotion && heard.standby != own.standby
             if !isOutdated { exit = heard.replacement.map(ExitReason.replaced) }
-            // That member has asked already, and keeps asking.
-            if heard.servesClients, heard.hasQuorum { hasAsked = true }
+            // That member has asked and listened already, and keeps doing so.
+            if heard.servesClients, heard.hasQuorum { (hasAsked, hasListened) = (true, true) }
             return
         }
         var status: ServerStatus = heard
@@ -176,11 +180,6 @@ package struct Lifecycle: Hashable, Sendable {
 
     private var isOutnumbered: Bool { own?.hasQuorum == false && rivals.contains(where: \.status.hasQuorum) }
 
-    private func isDoneAsking(at now: Instant) -> Bool {
-        own != nil && unaskedMembers.isEmpty
-            && (!progress.mayHaveStandby || startedAt + Self.standbyListeningTime <= now)
-    }
-
     private func nextReadiness(at now: Instant) -> Readiness {
         if exit != nil { return readiness }
         let isReady: Bool = progress.isPublished && progress.canVote
@@ -188,10 +187,9 @@ package struct Lifecycle: Hashable, Sendable {
         let hasSuccessor: Bool =
             own.map { own in rivals.contains { $0.status.cluster.succeeds(own.cluster) } } ?? false
         if isOutnumbered || hasSuccessor { return .aside }
-        // A member that knows of no standby says on ZooKeeper's ports that it has no leader, even while it listens for one.
-        guard hasAsked || own != nil && unaskedMembers.isEmpty && own?.standby == nil else { return .asking }
+        guard hasAsked else { return .asking }
         guard progress.isMeasured else { return .measuring }
-        guard hasAsked else { return .waitingForLeader }
+        guard hasListened else { return .listening }
         return progress.isPublished || startedAt + Self.leaderPatience <= now ? .serving : .waitingForLeader
     }
 }

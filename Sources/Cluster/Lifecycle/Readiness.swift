@@ -6,7 +6,9 @@ package enum Readiness: Comparable, Hashable, Sendable {
     case aside
     /// A quota would miss the data in the store.
     case measuring
-    /// ZooKeeper's ports are open, because they say that there is no leader.
+    /// A promoted standby may yet call. ZooKeeper's ports answer operators, and hold the handshakes of clients.
+    case listening
+    /// ZooKeeper's clients are admitted, because they wait for a leader or ask for a read-only session.
     case waitingForLeader
     /// All ports are open.
     case serving

@@ -215,7 +215,7 @@ import Testing
 
     // MARK: Readiness
 
-    @Test("a restarted server asks, measures its store, waits for a leader, serves and becomes ready")
+    @Test("a restarted server asks, measures its store, listens, waits for a leader and serves")
     func stages() {
         var server = Server(real, isRestart: true)
         let steps: [(input: Lifecycle.Input, readiness: Readiness)] = [
@@ -223,7 +223,7 @@ import Testing
             (.asked(ProcessID(3)), .measuring),
             (
                 .progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)),
-                .waitingForLeader
+                .listening
             ),
             (.progressed(StartProgress(isMeasured: true)), .waitingForLeader),
             (.progressed(StartProgress(isMeasured: true, isPublished: true)), .serving),
@@ -254,24 +254,26 @@ import Testing
         #expect(outnumbered.core.readiness == .serving)
     }
 
-    @Test("a restarted server listens for its standby, unless a member that serves has done so")
-    func standby() {
-        var primary: ServerStatus = accident
-        primary.standby = 7
-        var alone = Server(primary, isRestart: true)
-        alone.step(.progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)))
-        alone.observe(at: 2)
-        #expect(alone.core.readiness == .asking)
-        alone.observe(at: 3)
-        #expect(alone.core.readiness == .serving)
+    @Test("a starting server listens for a standby, even if it was wiped", arguments: [true, false])
+    func standby(isRestart: Bool) {
+        var server = Server(accident, isRestart: isRestart)
+        server.step(.progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)))
+        server.observe(at: 2)
+        #expect(server.core.readiness == .listening)
+        server.observe(at: 3)
+        #expect(server.core.readiness == .serving)
+    }
 
+    @Test("a server need not ask or listen if a member that serves has done so")
+    func servingMember() {
         var server = Server(real, isRestart: true)
+        server.step(.progressed(StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)))
         var member: ServerStatus = real
         server.hear(member)
         member.servesClients = true
         server.hear(member, isAuthentic: false)
         #expect(server.core.readiness == .asking)
         server.hear(member)
-        #expect(server.core.readiness == .measuring)
+        #expect(server.core.readiness == .serving)
     }
 }

@@ -42,6 +42,9 @@ final class LifecycleHost: Sendable {
             clusterID: network.clusterID, formation: nonce, predecessors: successions.map(\.predecessor))
     }
 
+    /// Identifies the standby that is attached according to this member's store.
+    func standby() throws -> UInt64? { try store.read { try StandbyLinks(from: $0).standby } }
+
     /// Tells the core the member's present state, and returns the status for other servers.
     @discardableResult
     func observe(in network: PeerNetwork) -> ServerStatus? {
@@ -49,7 +52,7 @@ final class LifecycleHost: Sendable {
         var status = ServerStatus(cluster: cluster, server: server, members: network.roster.members)
         let member: MemberGlance = board.current.member
         (status.token, status.joinList, status.hasQuorum) = (token, joinList, member.leader != nil)
-        status.standby = try? store.read { try StandbyLinks(from: $0).standby }
+        do { status.standby = try standby() } catch { status.standby = current.status?.standby }
         return step(
             .observed(status, leaderHeard: member.leaderHeard, isLeader: member.isLeading), in: network
         )

@@ -20,10 +20,12 @@ extension Server {
         // A member that is behind may be looking at an outdated configuration.
         let canVote: Bool =
             hasCaughtUp && !status.membersWithoutVote.contains(status.memberID) && !status.isRepairingWAL
-        let standby: UInt64? = lifecycle.observe(in: network)?.standby
+        // A store that is behind or unreadable does not show that there is no standby.
+        let hasNoStandby: Bool = hasCaughtUp && (try? lifecycle.standby() == nil) == true
+        lifecycle.observe(in: network)
         let progress = StartProgress(
             isMeasured: isMeasured, isPublished: status.leaderID != 0 && isKnown && isMeasured,
-            canVote: canVote, mayHaveStandby: !hasCaughtUp || standby != nil)
+            canVote: canVote, mayHaveStandby: !hasNoStandby)
         return lifecycle.step(.progressed(progress), in: network).readiness
     }
 

@@ -71,10 +71,10 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         heardBeforeEnd.append(connection.actor.session.lease(over: connection.actor.attachment))
     }
 
-    func drain() {
-        // Who was heard here is not to lose time by going elsewhere.
-        lookAfterSessions()
-        for connection in Array(connections.values) { connection.drain() }
+    func releaseHandshakes() {
+        for connection in Array(connections.values) {
+            if case .held(let request) = connection.phase { connection.beginHandshake(request) }
+        }
         flush()
     }
 

@@ -56,7 +56,7 @@ extension ZooKeeperEndpoint {
         for connection in Array(connections.values) where connection.isReadOnly == readOnly {
             switch connection.phase {
             case .attaching, .open: connection.end()
-            case .connecting, .reporting, .ended: break
+            case .connecting, .held, .reporting, .ended: break
             }
         }
         flush()

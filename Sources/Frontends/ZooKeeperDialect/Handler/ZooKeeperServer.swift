@@ -25,6 +25,7 @@ package final class ZooKeeperServer: Sendable {
     private let endpoints = EndpointTable<ZooKeeperEndpoint>()
     private let tasks = Mutex<[RepeatedTask]>([])
     let isTakingSnapshot: Atomic<Bool> = Atomic(false)
+    let holdsHandshakes = Atomic(false)
     let readOnlyMode: Mutex<ReadOnlyMode>
     let quorum: QuorumMonitor
 
@@ -76,8 +77,13 @@ package final class ZooKeeperServer: Sendable {
     /// Cancels the task when the server stops.
     func keep(_ task: RepeatedTask) { tasks.withLock { $0.append(task) } }
 
-    /// What has arrived is served, and connections end.
-    package func drain() { endpoints.each { $0.drain() } }
+    /// No session is opened or resumed until `releaseHandshakes`. Operators are answered meanwhile.
+    package func holdHandshakes() { holdsHandshakes.store(true, ordering: .sequentiallyConsistent) }
+
+    package func releaseHandshakes() {
+        holdsHandshakes.store(false, ordering: .sequentiallyConsistent)
+        endpoints.each { $0.releaseHandshakes() }
+    }
 
     /// Ends the connections that are open and closes the doors to the service; returns when it is done.
     package func stop() async {

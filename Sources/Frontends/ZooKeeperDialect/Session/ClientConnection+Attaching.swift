@@ -7,6 +7,14 @@ extension ClientConnection {
             note(.handshake, "was disconnected: its first request is not a handshake")
             return end()
         }
+        if endpoint.server.holdsHandshakes.load(ordering: .sequentiallyConsistent) {
+            phase = .held(request)
+        } else {
+            beginHandshake(request)
+        }
+    }
+
+    func beginHandshake(_ request: ConnectRequest) {
         guard !endpoint.server.isMigrating else { return end() }
         phase = .attaching(request)
         if endpoint.server.isReadOnly { return attachReadOnly(request) }

@@ -63,7 +63,7 @@ extension ClientConnection {
     /// - Parameter silence: see `QuorumContact.silence`.
     func endIfUnconfirmed(silence: TimeSpan) {
         switch phase {
-        case .attaching(let request):
+        case .held(let request), .attaching(let request):
             if isCutOff(for: request, silence) { endUnconfirmed() }
         case .open where !isReadOnly:
             if endpoint.server.quorum.isLost || confirmation?.mustDisconnect(at: endpoint.now) == true {

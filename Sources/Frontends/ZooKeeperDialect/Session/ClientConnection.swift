@@ -12,7 +12,7 @@ protocol ClientSocket: AnyObject {
 
 /// One connection of a client: the handshake, then requests and their answers in order, and what its watches tell it.
 ///
-///     connecting ─► attaching ─► open ─► ended
+///     connecting ─► (held) ─► attaching ─► open ─► ended
 ///
 /// Requests may come before the session is there; they wait for it. Lives on its event loop.
 final class ClientConnection: ServiceCaller, TurnReader {
@@ -20,6 +20,8 @@ final class ClientConnection: ServiceCaller, TurnReader {
         case connecting
         /// An operator has asked by a word, and what else comes is not looked at.
         case reporting
+        /// The handshake waits for `ZooKeeperServer.releaseHandshakes`.
+        case held(ConnectRequest)
         /// The service is asked whether the session may begin, or go on here.
         case attaching(ConnectRequest)
         case open

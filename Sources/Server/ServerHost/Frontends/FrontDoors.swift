@@ -51,6 +51,10 @@ struct FrontDoors: Sendable {
         }
     }
 
+    func admitClients() {
+        for door in doors { door.admitClients() }
+    }
+
     func openDuringClusterSearch() async throws {
         for door in doors { try await door.openDuringClusterSearch() }
     }

@@ -107,6 +107,8 @@ protocol FrontDoor: Sendable {
     func openDuringClusterSearch() async throws
     /// Hears who has connected and who will. What the family does by itself it does on `loop`.
     func open(_ service: any CoordinationService, on loop: any EventLoop) async throws
+    /// A door that does not wait for the cluster serves only operators until this is called.
+    func admitClients()
     /// Accepts nobody any more, and serves what has arrived; returns when the connections have ended, or after `limit`.
     func drain(limit: Duration) async
     /// Ends what is still open.
@@ -115,6 +117,7 @@ protocol FrontDoor: Sendable {
 
 extension FrontDoor {
     func openDuringClusterSearch() async throws {}
+    func admitClients() {}
     func cellWaits() async -> CellWaits? { nil }
     func restore(_ writes: [CellRestoration], for client: ClientLabel) async -> [CellRefusal?]? { nil }
 }

@@ -44,7 +44,9 @@ struct RunningServer {
             if parts.control.awaitsUsage {
                 log(.info, "measuring the store for its quotas before accepting clients")
             }
-            try openDoors(at: .waitingForLeader)
+            try openDoors(at: .listening)
+            try wait(for: .waitingForLeader)
+            listeners.doors.admitClients()
             parts.follower.start(
                 on: server, consul: host.consul, quorum: host.zookeeper.sourceQuorum, log: log)
             try openDoors(at: .serving)

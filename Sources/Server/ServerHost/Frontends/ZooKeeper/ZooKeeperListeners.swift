@@ -148,6 +148,7 @@ final class ZooKeeperListeners: FrontDoor {
         installation.clientPort = clients?.localAddresses.first?.port ?? 0
         installation.secureClientPort = secureClients?.localAddresses.first?.port ?? 0
         slot.open(ZooKeeperServer(service: service, settings: settings.server, installation: installation))
+        slot.server.holdHandshakes()
         // Containers and nodes with a TTL must expire under any leader, also one without a listener.
         slot.server.lookAfterTree(on: loop, servesClients: !listeners.isEmpty)
         guard !listeners.isEmpty else { return }
@@ -159,6 +160,8 @@ final class ZooKeeperListeners: FrontDoor {
         }
         for listener in listeners { try await listener.accept() }
     }
+
+    func admitClients() { slot.server.releaseHandshakes() }
 
     func drain(limit: Duration) async {
         await withTaskGroup { group in
