@@ -154,7 +154,8 @@ def short_ticket(kdc, principal, use):
             if seconds == 60:
                 raise
             continue
-        time.sleep(max(0, expiry + 2 - time.time()))
+        # Kerberos compares whole seconds, and the server allows a skew of one more.
+        time.sleep(max(0, expiry + 3 - time.time()))
         return result
 
 

@@ -52,6 +52,8 @@ class KDC:
         realms, address = (REALM, OTHER_REALM), f"127.0.0.1:{self.port}"
         self.configuration.write_text(
             f"[libdefaults]\ndefault_realm = {REALM}\ndns_lookup_kdc = false\ndns_lookup_realm = false\nrdns = false\n"
+            # A client that adopts the KDC's time, which has whole seconds, can be off by a second.
+            "kdc_timesync = 0\n"
             f"dns_canonicalize_hostname = false\nudp_preference_limit = 1\n[domain_realm]\n127.0.0.1 = {REALM}\n[realms]\n"
             + "".join(f"{realm} = {{\nkdc = {address}\n}}\n" for realm in realms))
         (folder / "kdc.conf").write_text(
