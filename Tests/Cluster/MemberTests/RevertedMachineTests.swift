@@ -174,10 +174,11 @@ private struct Machines {
         machines.reconnect(2)
         machines.run()
         machines.reconnect(2)
-        for (report, sender, receiver) in machines.deliveredReports.reversed() {
+        let reports = machines.deliveredReports
+        for (report, sender, receiver) in reports + reports.reversed() {
             machines[receiver].tell(.received(.votes(report), from: ProcessID(sender)))
+            #expect(machines.mark(of: 2, at: 3) == mark)
         }
-        #expect(machines.mark(of: 2, at: 3) == mark)
         let isChecked: Bool = machines[3].member.voteMemory.admits(ProcessID(2))
         #expect(!isChecked)
         machines.run()
