@@ -28,6 +28,12 @@ struct Log: Sendable {
     /// Continues each log file under its path, for tools that rotate logs by renaming them.
     func reopenFiles() { for queue in queues { queue.reopen() } }
 
+    /// Waits until the earlier lines are written, but not long for an output that is blocked.
+    func flush() {
+        let deadline: ContinuousClock.Instant = .now + .seconds(2)
+        for queue: OutputQueue in queues { queue.flush(until: deadline) }
+    }
+
     static var now: timespec {
         var now = timespec()
         clock_gettime(CLOCK_REALTIME, &now)

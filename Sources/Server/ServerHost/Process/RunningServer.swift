@@ -121,12 +121,13 @@ struct RunningServer {
         }
         // An operator of etcd reads its log and nothing else.
         guard process.personality != .etcd, parts.auditFile?.usesStandardOutput != true else { return }
-        for welcome: Welcome in welcomes {
-            writeAll(
-                "Synod \(Versions.synod) serves \(welcome.clients) on \(welcome.address); data in "
-                    + settings.server.dataDirectory + "\n", to: 1)
-            if let example: String = welcome.example { writeAll("Try: \(example)\n", to: 1) }
+        let greetings: [String] = welcomes.map { (welcome: Welcome) in
+            "Synod \(Versions.synod) serves \(welcome.clients) on \(welcome.address); data in "
+                + settings.server.dataDirectory + "\n" + (welcome.example.map { "Try: \($0)\n" } ?? "")
         }
+        // The log has its own thread, and often shares a terminal with the standard output.
+        process.output.flush()
+        writeAll(greetings.joined(), to: 1)
     }
 
     // MARK: Stopping
