@@ -37,6 +37,7 @@ package struct Lifecycle: Hashable, Sendable {
         case asked(ProcessID)
         /// The cluster's standby has proved that it was promoted.
         case standbyPromoted(address: String)
+        /// The host reports it only while the admin port is open, where a standby would call.
         case progressed(StartProgress)
     }
 
@@ -68,6 +69,7 @@ package struct Lifecycle: Hashable, Sendable {
     private var hasAsked: Bool
     /// Whether a promoted standby has had the time to call, or there is none.
     private var hasListened: Bool = false
+    private var listeningEnd: Instant?
     private var progress = StartProgress(mayHaveStandby: true)
     private var rivals: [Rival] = []
 
@@ -92,11 +94,13 @@ package struct Lifecycle: Hashable, Sendable {
         case .asked(let member): if !hasAsked, !askedMembers.contains(member) { askedMembers.append(member) }
         case .standbyPromoted(let address):
             exit = .replaced(Replacement(.promotion, evidence: "it has called from \(address)"))
-        case .progressed(let latest): progress = latest
+        case .progressed(let latest):
+            progress = latest
+            if latest.mayHaveStandby { listeningEnd = listeningEnd ?? now + Self.standbyListeningTime }
         }
         exit = exit ?? requiredExit(at: now)
         hasAsked = hasAsked || own != nil && unaskedMembers.isEmpty
-        hasListened = hasListened || !progress.mayHaveStandby || startedAt + Self.standbyListeningTime <= now
+        hasListened = hasListened || !progress.mayHaveStandby || listeningEnd.map { $0 <= now } == true
         readiness = nextReadiness(at: now)
     }
 

@@ -264,6 +264,18 @@ import Testing
         #expect(server.core.readiness == .serving)
     }
 
+    @Test("the time before the admin port opens does not count as listening")
+    func slowStart() {
+        var server = Server(accident)
+        let progress = StartProgress(isMeasured: true, isPublished: true, mayHaveStandby: true)
+        for second: UInt64 in [10, 12] {
+            server.step(.progressed(progress), at: second)
+            #expect(server.core.readiness == .listening)
+        }
+        server.step(.progressed(progress), at: 13)
+        #expect(server.core.readiness == .serving)
+    }
+
     @Test("a server need not ask or listen if a member that serves has done so")
     func servingMember() {
         var server = Server(real, isRestart: true)
