@@ -44,6 +44,8 @@ public enum LMDBStore {
         let environment = try Environment(directory, options)
         let point = try environment.holdPoint()
         try environment.makeLaterTables()
-        return LayeredStore(LMDBFile(environment, options), at: point, options: options.layers)
+        var layers: LayeredStore.Options = options.layers
+        layers.scratch = layers.scratch ?? ScratchSpace(besideStore: directory)
+        return LayeredStore(LMDBFile(environment, options), at: point, options: layers)
     }
 }

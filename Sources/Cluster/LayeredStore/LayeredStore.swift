@@ -23,6 +23,8 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         public var pieceRows = 10_000
         /// A smaller flush is over too soon to be worth spreading out.
         var pacedFromBytes: Int = 16 << 20
+        /// Without it, all writes stay on the heap until they are flushed.
+        package var scratch: ScratchSpace?
         public init() {}
     }
 
@@ -47,7 +49,7 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
 
     private struct State {
         /// Newest first. Only the newest is written to.
-        var layers = [MemoryLayer()]
+        var layers: [MemoryLayer]
         /// How many of them no flush has taken yet. Only staging makes that more than one.
         var unsealedLayers: Int = 1
         /// The last transaction that is committed.
@@ -61,7 +63,7 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
     public init(_ file: any DataFile, at point: any HeldState, options: Options = Options()) {
         self.file = file
         self.options = options
-        state = Mutex(State(point: point))
+        state = Mutex(State(layers: [MemoryLayer(scratch: options.scratch)], point: point))
         room = RoomKeeper(file)
     }
 
@@ -174,12 +176,12 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
                 let seen: [MemoryLayer] = state.layers
                 // Its searches would have to step over all that the writer adds to a layer that it sees.
                 if state.unsealedLayers < Self.mostLayersForStaging {
-                    state.layers.insert(MemoryLayer(), at: 0)
+                    state.layers.insert(MemoryLayer(scratch: options.scratch), at: 0)
                     state.unsealedLayers += 1
                 }
                 return (seen, state.committed)
             }
-            try staging.beginWriting([MemoryLayer()] + layers, at: number)
+            try staging.beginWriting([MemoryLayer(scratch: options.scratch)] + layers, at: number)
         }
         return staging
     }
@@ -225,7 +227,7 @@ public final class LayeredStore: OrderedStore, @unchecked Sendable {
         writing.withLock { _ in
             state.withLock { state in
                 if !state.layers[0].isEmpty || state.unsealedLayers > 1 {
-                    state.layers.insert(MemoryLayer(), at: 0)
+                    state.layers.insert(MemoryLayer(scratch: options.scratch), at: 0)
                     state.unsealedLayers = 1
                     generation.add(1, ordering: .releasing)
                 }

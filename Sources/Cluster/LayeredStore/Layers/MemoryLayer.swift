@@ -28,8 +28,8 @@ final class MemoryLayer: @unchecked Sendable {
     /// The part of `size` that was staged. It is set before any other thread sees the layer.
     var stagedBytes: Int = 0
 
-    init() {
-        lists = StoreTable.allCases.map { _ in RowList() }
+    init(scratch: ScratchSpace? = nil) {
+        lists = StoreTable.allCases.map { _ in RowList(scratch: scratch) }
     }
 
     /// A sealed layer without its history. The other tables are shared.

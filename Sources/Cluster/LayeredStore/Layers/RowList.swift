@@ -9,7 +9,7 @@ import Coordination
 /// path for every transaction while a reader is open. Here a view is a transaction's number, and a
 /// transaction that fails is unlinked.
 final class RowList: @unchecked Sendable {
-    private let arena = Arena()
+    private let arena: Arena
     private let head: RowNode
     private let tree: RowTree
     /// The last version before the latest transaction wrote to this list.
@@ -24,7 +24,8 @@ final class RowList: @unchecked Sendable {
     private var latestTransaction: UInt64 = 0
     private var random: UInt64 = 0x9E37_79B9_7F4A_7C15
 
-    init() {
+    init(scratch: ScratchSpace? = nil) {
+        arena = Arena(scratch: scratch)
         let empty = UnsafeRawBufferPointer(start: nil, count: 0)
         head = RowNode(
             at: arena.allocate(RowNode.byteCount(key: 0, value: 0)), key: empty, value: empty, transaction: 0,
@@ -111,6 +112,7 @@ final class RowList: @unchecked Sendable {
     private func noteWriter(_ transaction: UInt64) {
         guard transaction != latestTransaction else { return }
         latestTransaction = transaction
+        arena.beginTransaction()
         earlierTail.publish(UInt64(UInt(bitPattern: tail.address)))
     }
 
