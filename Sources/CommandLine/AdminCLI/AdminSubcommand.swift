@@ -139,7 +139,7 @@ struct AdminSubcommand: Sendable {
         ) { try $0.recover() },
         AdminSubcommand(
             name: "settings list",
-            abstract: "List the tenant limits, the cluster size and the leader priorities."
+            abstract: "List the tenant limits, the cluster size and the other settings."
         ) {
             try $0.settings(.GET, "settings")
         },

@@ -67,6 +67,13 @@ package struct ConsulFault: Error {
         case .leaseExists: self.init("the session's lease already exists")
         case .leaseTooLong: self.init("the session's TTL is too long")
         case .userMissing, .rulesChanged, .permissionDenied: self.init("the write was not authorized")
+        case .preconditionFailed:
+            self.init("the write was not applied, because other writes kept changing its object; try again")
+        case .responseTooLarge:
+            self.init(
+                .payloadTooLarge,
+                "The transaction was not applied, because its response exceeds the limit of "
+                    + "\(ResponseBudget.defaultLimitBytes >> 20) MiB; read fewer keys at once")
         }
     }
 

@@ -147,6 +147,21 @@ import Testing
         #expect(desk.member.isUnderstoodByAll(newer) == !hasServed)
     }
 
+    @Test("an announced downgrade keeps only preconditions out of the log")
+    func downgradeTarget() throws {
+        var desk = try leader()
+        let conditional = EntryPayload.encode(
+            BulkTreeDeletion(prefix: [97]).command.requiring([.responseFits]))
+        for target: String? in ["0.5", nil] {
+            desk.ask(.command(ClusterSettings.command(setting: .downgradeTarget, to: target).command))
+            try desk.write()
+            #expect(desk.member.isUnderstoodByAll(conditional) == (target == nil))
+            #expect(desk.member.isUnderstoodByAll(newer))
+        }
+        try connect([two: .base], to: &desk)
+        #expect(!desk.member.isUnderstoodByAll(conditional))
+    }
+
     @Test("the only member asks nobody, and records nothing")
     func alone() throws {
         var desk = try MemberDesk()
@@ -163,7 +178,7 @@ import Testing
     @Test("the wire form is read as it was written, and nothing else is")
     func wire() throws {
         let own = CommandVersions().encoded
-        #expect(own == [6, 0, 7, 1, 1, 2, 2, 3, 1, 4, 5, 5, 1])
+        #expect(own == [6, 0, 8, 1, 1, 2, 2, 3, 1, 4, 5, 5, 1])
         let read = try own.withUnsafeBytes { try CommandVersions(decoding: $0) }
         #expect(read == CommandVersions())
         for bytes in [[], [1, 1], own + [1], Array(own.dropLast())] as [[UInt8]] {

@@ -8,6 +8,11 @@ extension CatalogCommand {
             updateCheck, fire, setQuery, removeQuery, changeDocuments, restore
     }
 
+    /// A session may depend on a check with a TTL.
+    static func isRenewal(_ payload: UnsafeRawBufferPointer) -> Bool {
+        [.renewSession, .updateCheck].contains(payload.first.flatMap(Tag.init))
+    }
+
     static func mayDeleteOrRestore(_ payload: UnsafeRawBufferPointer) -> Bool {
         switch payload.first.flatMap(Tag.init) {
         case .key?, .transaction?, .endSession?, .restore?: true

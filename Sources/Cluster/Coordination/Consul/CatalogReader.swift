@@ -5,9 +5,17 @@ public struct CatalogReader {
     let reader: any OrderedReader
     /// What all its reads together may cost, but for those of keys, which are told.
     private let allowance: WorkAllowance?
+    /// Gets all that this reader reads.
+    package private(set) var readSet: ReadSet?
 
     public init(_ reader: any OrderedReader, within allowance: WorkAllowance? = nil) {
         (self.reader, self.allowance) = (reader, allowance)
+    }
+
+    package func recording(to readSet: ReadSet) -> CatalogReader {
+        var recording = CatalogReader(RecordingView(reader, to: readSet), within: allowance)
+        recording.readSet = readSet
+        return recording
     }
 
     func spend() throws { try allowance?.spend() }

@@ -5,6 +5,10 @@ extension CatalogSpace: StagingSpace {
     /// Consul's sessions expire by the catalog's clock, and have no leases.
     static func sizeProbe(forEndOf lease: LeaseID) -> SizeProbe? { nil }
 
+    static func isRenewal(_ payload: UnsafeRawBufferPointer, version: UInt8) -> Bool {
+        version == CatalogCommand.currentVersion && CatalogCommand.isRenewal(payload)
+    }
+
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe? {
         let command: CatalogCommand
         if SessionRestore.versions.contains(version) {
@@ -22,8 +26,12 @@ extension CatalogSpace: StagingSpace {
             for case .key(.deleteTree(let prefix)) in operations { prefixes.append(prefix) }
         case .endSession(let id):
             return SizeProbe { reader, allowance in
-                try CatalogTable.held.visit(from: id.tableKey, in: reader) { _, _ in
+                try CatalogTable.held.visit(from: id.tableKey, in: reader) { row, _ in
                     try allowance.spend()
+                    // Releasing a key writes its value again.
+                    let key = UnsafeRawBufferPointer(rebasing: row[16...])
+                    try allowance.spend(
+                        bytes: (CatalogTable.keys.borrowedValue(of: key, in: reader)?.count ?? 0) / 4)
                     return true
                 }
             }

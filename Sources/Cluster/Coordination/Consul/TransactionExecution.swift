@@ -61,6 +61,16 @@ struct TransactionExecution {
 }
 
 extension CatalogSpace {
+    public static func responseFits(_ payload: UnsafeRawBufferPointer, version: UInt8, in turn: Turn) throws
+        -> Bool
+    {
+        guard case .transaction(let operations) = try CatalogCommand(decoding: payload, version: version),
+            case .responseTooLarge = try CatalogReader(turn.transaction).outcome(
+                of: operations, within: turn.allowance)
+        else { return true }
+        return false
+    }
+
     mutating func onTransaction(
         _ operations: [TransactionOperation], in turn: inout Turn
     ) throws -> CatalogOutcome {

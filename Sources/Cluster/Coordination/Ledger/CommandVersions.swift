@@ -11,7 +11,7 @@ public struct CommandVersions: Hashable, Sendable {
 
     /// Of this program.
     public init(of families: [any Space.Type] = Ledger.families) {
-        let ledger = Entry(space: .ledger, latest: MigrationCommand.jumpVersion)
+        let ledger = Entry(space: .ledger, latest: ConditionalCommand.version)
         entries = ([ledger] + families.map { Entry(space: $0.id, latest: $0.latestCommandVersion) })
             .sorted { $0.space.rawValue < $1.space.rawValue }
     }

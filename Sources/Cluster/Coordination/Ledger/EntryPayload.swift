@@ -14,8 +14,26 @@ public enum EntryPayload {
         return Payload(bytes)
     }
 
-    /// Calls `body` with what the ledger takes. Throws `UnknownCommand` where there is no command.
+    /// Calls `body` with the command, without its preconditions. That is what classifies an entry; to execute one, use
+    /// `withWholeCommand`. Throws `UnknownCommand` where there is no command.
     public static func withCommand<R>(
+        in payload: Payload,
+        _ body: (_ payload: UnsafeRawBufferPointer, _ version: UInt8, _ space: SpaceID) throws -> R
+    ) throws -> R {
+        try withWholeCommand(in: payload) { (bytes: UnsafeRawBufferPointer, version: UInt8, space: SpaceID) in
+            guard let inner = try ConditionalCommand(bytes, version: version, of: space) else {
+                return try body(bytes, version, space)
+            }
+            return try body(inner.payload, inner.version, inner.space)
+        }
+    }
+
+    package static func hasPreconditions(_ payload: Payload) -> Bool {
+        (try? withWholeCommand(in: payload) { $2 == .ledger && $1 == ConditionalCommand.version }) ?? false
+    }
+
+    /// Calls `body` with what the ledger takes. Throws `UnknownCommand` where there is no command.
+    package static func withWholeCommand<R>(
         in payload: Payload,
         _ body: (_ payload: UnsafeRawBufferPointer, _ version: UInt8, _ space: SpaceID) throws -> R
     ) throws -> R {

@@ -93,6 +93,13 @@ public struct Ledger: Sendable {
     public mutating func apply(
         _ payload: UnsafeRawBufferPointer, version: UInt8, of space: SpaceID, in turn: inout Turn
     ) throws -> any SpaceOutcome {
+        if let inner = try ConditionalCommand(payload, version: version, of: space) {
+            // A preparation has checked the preconditions, and is dropped when a row that it has read changes.
+            if turn.prepared == nil, let refusal: any SpaceOutcome = try refusal(of: inner, in: &turn) {
+                return refusal
+            }
+            return try apply(inner.payload, version: inner.version, of: inner.space, in: &turn)
+        }
         if space == .ledger, MigrationCommand.has(version: version) {
             return try apply(try MigrationCommand(payload: payload), in: &turn)
         }
@@ -117,6 +124,14 @@ public struct Ledger: Sendable {
             return prepared.outcome
         }
         return try execute(payload, version: version, of: space, in: &turn)
+    }
+
+    /// The outcome of the command if one of its preconditions does not hold.
+    func refusal(of command: ConditionalCommand, in turn: inout Turn) throws -> (any SpaceOutcome)? {
+        turn.begin(after: revision, state)
+        return try command.refusal(in: turn, of: families).map {
+            refuse(command.payload, version: command.version, of: command.space, $0)
+        }
     }
 
     /// False for the commands about this cluster's own members and alarms.

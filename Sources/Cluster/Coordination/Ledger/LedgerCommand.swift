@@ -73,6 +73,8 @@ public enum LedgerRefusal: Error, Hashable, Sendable {
     /// Users are bound, and nobody knows whose command it is; the rules have changed since its user was recognised; the
     /// rules forbid it.
     case userMissing, rulesChanged, permissionDenied
+    /// A row has changed since the proposer's check; the response would be too large. See `Precondition`.
+    case preconditionFailed, responseTooLarge
 
     package static let readOnlyReason: String =
         "the cluster is read-only because of a migration; see synod migrate status"

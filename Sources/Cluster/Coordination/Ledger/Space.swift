@@ -57,6 +57,8 @@ public protocol Space: Sendable {
     static func checkRestored(_ numbers: RestoredNumbers) throws
     /// How long the leader keeps a lease beyond the time that it was granted for: not at all unless it says otherwise.
     static var gracePeriod: TimeSpan { get }
+    /// Whether the read results of a command would fit into a response, if it were executed now. Every member must find the same.
+    static func responseFits(_ payload: UnsafeRawBufferPointer, version: UInt8, in turn: Turn) throws -> Bool
 
     init(from reader: any OrderedReader) throws
 
@@ -107,6 +109,12 @@ extension Space {
     public static func isAuthenticationEnabled(in reader: any OrderedReader) throws -> Bool { false }
     public static func checkRestored(_ numbers: RestoredNumbers) throws {}
     public static var gracePeriod: TimeSpan { .zero }
+
+    public static func responseFits(_ payload: UnsafeRawBufferPointer, version: UInt8, in turn: Turn) throws
+        -> Bool
+    {
+        true
+    }
 
     public static var operations: [String] { [] }
     public static var tallies: [Tally] { [] }

@@ -17,6 +17,8 @@ package struct ClusterSettings: Hashable, Sendable {
         /// The command versions that the members are known to understand; see `VersionRecord`. Unlike the others, it
         /// does not survive a restore.
         case commandVersions
+        /// While it is set, commands carry no preconditions, so that a member can go back to release 0.5 under load.
+        case downgradeTarget
 
         /// What an operator calls the setting; nil if only the members change it.
         package var name: String? {
@@ -26,6 +28,7 @@ package struct ClusterSettings: Hashable, Sendable {
             case .rateLimits: "client-rate-limits"
             case .clusterSize: "cluster-size"
             case .leaderPriorities: "leader-priorities"
+            case .downgradeTarget: "downgrade-target"
             case .establishedSize, .soleBootstrappers, .endingSessions, .commandVersions: nil
             }
         }

@@ -13,6 +13,13 @@ extension Ledger {
         }
     }
 
+    /// Such a command may overtake a large one that waits for its turn, because the time of sessions goes on meanwhile.
+    package static func isRenewal(_ entry: Payload) -> Bool {
+        (try? EntryPayload.withCommand(in: entry) {
+            SizeProbe.spaces[Int($2.rawValue)]?.isRenewal($0, version: $1) == true
+        }) ?? false
+    }
+
     /// While the cluster follows another one, that one decides the revisions.
     package var allowsStaging: Bool { !migration.isReadOnly && migration.importedSpace == nil }
 
@@ -31,6 +38,11 @@ extension Ledger {
         -> any SpaceOutcome
     {
         revision = target - 1
+        let refused: (any SpaceOutcome)? = try EntryPayload.withWholeCommand(in: entry) {
+            guard let conditional = try ConditionalCommand($0, version: $1, of: $2) else { return nil }
+            return try refusal(of: conditional, in: &turn)
+        }
+        if let refused { return refused }
         return try EntryPayload.withCommand(in: entry) { try execute($0, version: $1, of: $2, in: &turn) }
     }
 

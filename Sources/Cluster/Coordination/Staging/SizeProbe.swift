@@ -13,7 +13,7 @@ package struct SizeProbe {
     }
 
     /// Indexed by the raw value of the `SpaceID`.
-    private static let spaces: [(any StagingSpace.Type)?] = (0...UInt8.max).map { (number: UInt8) in
+    static let spaces: [(any StagingSpace.Type)?] = (0...UInt8.max).map { (number: UInt8) in
         Ledger.families.first { $0.id.rawValue == number } as? any StagingSpace.Type
     }
 
@@ -46,8 +46,14 @@ extension OrderedStore {
     }
 }
 
-/// A state machine with commands whose work grows with the stored data. Later commands may overtake such a command.
+/// A state machine with commands whose work grows with the stored data.
 protocol StagingSpace: SendableMetatype {
     static func sizeProbe(for payload: UnsafeRawBufferPointer, version: UInt8) throws -> SizeProbe?
     static func sizeProbe(forEndOf lease: LeaseID) -> SizeProbe?
+    /// Whether the command only keeps a session alive.
+    static func isRenewal(_ payload: UnsafeRawBufferPointer, version: UInt8) -> Bool
+}
+
+extension StagingSpace {
+    static func isRenewal(_ payload: UnsafeRawBufferPointer, version: UInt8) -> Bool { false }
 }

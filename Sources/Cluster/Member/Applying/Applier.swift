@@ -170,7 +170,7 @@ public struct Applier: Sendable {
         case .payload(let id, let payload):
             turn.responseBudget = awaited.contains(id) ? ResponseBudget() : .unwanted
             let time: Int64 = batch.recording.begin(payload, of: id, in: &turn)
-            let outcome = try EntryPayload.withCommand(in: payload) { command, version, space in
+            let outcome = try EntryPayload.withWholeCommand(in: payload) { command, version, space in
                 if space == StagingCommand.space, version == StagingCommand.currentVersion {
                     try batch.follow(StagingCommand(decoding: command, version: version), id, at: slot)
                 }

@@ -11,6 +11,8 @@ import Replica
 // 4. The leader adds the connected members to the record. A member stays in it while it is down.
 // 5. As soon as one member is seen to run an older release, the whole record is deleted. A rolling downgrade thus leaves
 //    no entry behind, although no member of this release remains to see the last one restart.
+// 6. While an operator has announced a downgrade, no member understands preconditions. They are so frequent that a member
+//    would find some in the log whenever it came back as release 0.5.
 extension MemberCore {
     var otherMembers: [ProcessID] {
         (replica.configuration.voters + replica.configuration.learners).filter { $0 != me }
@@ -19,10 +21,13 @@ extension MemberCore {
     private var versionRecord: VersionRecord? { VersionRecord(text: applier.settings[.commandVersions]) }
 
     func isUnderstoodByAll(_ payload: Payload) -> Bool {
-        (try? EntryPayload.withCommand(in: payload) { _, version, space in
+        (try? EntryPayload.withWholeCommand(in: payload) { _, version, space in
             // Nearly all commands end here.
-            CommandVersions.base.understands(version: version, of: space)
-                || otherMembers.allSatisfy { isUnderstood(version: version, of: space, by: $0) }
+            if CommandVersions.base.understands(version: version, of: space) { return true }
+            if applier.settings[.downgradeTarget] != nil, EntryPayload.hasPreconditions(payload) {
+                return false
+            }
+            return otherMembers.allSatisfy { isUnderstood(version: version, of: space, by: $0) }
         }) ?? true
     }
 

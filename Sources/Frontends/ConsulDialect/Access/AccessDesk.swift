@@ -6,7 +6,7 @@ final class AccessDesk: Sendable {
     private struct Known: Sendable {
         /// Of the documents from which the rights follow.
         var index: Int64 = -1
-        var rights: [String: (rights: AccessRights, expires: UInt64)] = [:]
+        var rights: [String: (rights: AccessRights, expires: UInt64, sources: [Precondition.Row])] = [:]
     }
 
     let settings: AccessSettings
@@ -28,14 +28,19 @@ final class AccessDesk: Sendable {
     }
 
     /// - Parameter secret: as the client shows it; empty where it shows none.
-    func rights(of secret: String, in reader: CatalogReader) throws -> AccessRights {
+    func rights(of secret: String, in catalog: CatalogReader) throws -> AccessRights {
         guard settings.isOn else { return .unlimited }
         var secret = secret
         if secret.isEmpty { secret = tokens.standard }
         if secret.isEmpty { secret = AccessToken.anonymousSecret }
-        let index = try reader.aclIndex()
+        let index = try catalog.aclIndex()
         let found = known.withLock { known in known.index == index ? known.rights[secret] : nil }
-        if let found, found.expires == 0 || found.expires > Timestamp.now { return found.rights }
+        if let found, found.expires == 0 || found.expires > Timestamp.now {
+            catalog.readSet?.add(found.sources)
+            return found.rights
+        }
+        let sources = ReadSet()
+        let reader: CatalogReader = catalog.recording(to: sources)
         let token = try token(secret, in: reader)
         let holder =
             secret == AccessToken.anonymousSecret
@@ -44,11 +49,12 @@ final class AccessDesk: Sendable {
             of: holder, rules: [], policies: try token.grants.rules(from: policies, reader),
             allowsByDefault: settings.allowsByDefault)
         if secret != AccessToken.anonymousSecret { rights.accessor = "\(token.accessor)" }
+        let rows: [Precondition.Row] = sources.rows
         known.withLock { known in
             guard known.index <= index else { return }
             if known.index < index || known.rights.count >= Self.mostKnown { known.rights = [:] }
             known.index = index
-            known.rights[secret] = (rights, token.expires)
+            known.rights[secret] = (rights, token.expires, rows)
         }
         return rights
     }

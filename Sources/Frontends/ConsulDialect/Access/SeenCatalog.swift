@@ -11,10 +11,12 @@ struct SeenCatalog {
     let view: any OrderedReader
 
     /// - Parameter secret: the client's token; empty if it has none, and nil if ACLs do not apply to it.
-    init(_ view: any OrderedReader, for secret: String?, _ access: AccessDesk, within budget: RequestBudget)
-        throws
-    {
-        all = CatalogReader(MeteredView(view, charging: budget))
+    init(
+        _ view: any OrderedReader, for secret: String?, _ access: AccessDesk, within budget: RequestBudget,
+        recordingTo reads: ReadSet? = nil
+    ) throws {
+        let metered = CatalogReader(MeteredView(view, charging: budget))
+        all = reads.map(metered.recording(to:)) ?? metered
         rights = try secret.map { [all] in try access.rights(of: $0, in: all) } ?? .unlimited
         self.budget = budget
         self.view = view

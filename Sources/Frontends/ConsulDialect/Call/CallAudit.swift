@@ -29,7 +29,7 @@ struct CallAudit: CallScoped {
             // A response names what was written, but not what was deleted. The ID of a token is named only
             // if such a token exists, because a client may have given the secret by mistake.
             guard request.method == .DELETE, let id,
-                (try? store.read { try $0.all.document(kind, id.lowercased()) != nil }) == true
+                (try? store.peek { try $0.all.document(kind, id.lowercased()) != nil }) == true
             else { return "\(verb) an ACL \(noun)" }
             return "\(verb) an ACL \(noun) \(AuditEvent.quoted(id))"
         default: return nil

@@ -18,5 +18,6 @@ extension CallScoped {
     var documents: DocumentStore { DocumentStore(call: call) }
     var runner: HandlerRunner { HandlerRunner(call: call) }
     var queryRunner: QueryRunner { QueryRunner(call: call) }
+    var checks: WritePreconditions { WritePreconditions(call: call) }
     var audit: CallAudit { CallAudit(call: call) }
 }

@@ -60,10 +60,12 @@ struct Caller {
     }
 
     /// Resolves the caller's permissions in `view`, and returns the state as the caller may see it.
-    func catalog(in view: any OrderedReader, _ access: AccessDesk, within budget: RequestBudget) throws
-        -> SeenCatalog
-    {
-        var seen = try SeenCatalog(view, for: authority == .token ? secret : nil, access, within: budget)
+    func catalog(
+        in view: any OrderedReader, _ access: AccessDesk, within budget: RequestBudget,
+        recordingTo reads: ReadSet? = nil
+    ) throws -> SeenCatalog {
+        var seen = try SeenCatalog(
+            view, for: authority == .token ? secret : nil, access, within: budget, recordingTo: reads)
         if authority == .agentRecovery { seen.rights = .agentRecovery }
         return seen
     }

@@ -10,19 +10,33 @@ struct CallerStore: CallScoped {
     let call: ConsulCall
 
     /// The state in `view` as the caller may see it.
-    func seen(_ view: any OrderedReader, within budget: RequestBudget) throws -> SeenCatalog {
-        let seen: SeenCatalog = try caller.catalog(in: view, endpoint.server.access, within: budget)
+    func seen(_ view: any OrderedReader, within budget: RequestBudget, recordingTo reads: ReadSet? = nil)
+        throws -> SeenCatalog
+    {
+        let seen: SeenCatalog = try caller.catalog(
+            in: view, endpoint.server.access, within: budget, recordingTo: reads)
         // A write has one handler at a time, so no other thread uses the property.
         if request.method != .GET, !seen.rights.isUnlimited { call.caller.accessor = seen.rights.accessor }
         return seen
     }
 
-    /// Reads what this member has applied, without waiting.
+    /// Reads what this member has applied, without waiting. With ACLs, a write takes effect only if that is still the same.
     func read<R>(_ body: (SeenCatalog) throws -> R) throws(ConsulFault) -> R {
+        try read(recordingTo: call.preconditions.reads, body)
+    }
+
+    /// As `read`, for data that decides no permission and that other writes may change all the time.
+    func peek<R>(_ body: (SeenCatalog) throws -> R) throws(ConsulFault) -> R {
+        try read(recordingTo: nil, body)
+    }
+
+    private func read<R>(recordingTo reads: ReadSet?, _ body: (SeenCatalog) throws -> R) throws(ConsulFault)
+        -> R
+    {
         let budget: RequestBudget = runner.budget ?? .unlimited
         do {
-            if let view = runner.view { return try body(try seen(view, within: budget)) }
-            return try endpoint.service.read { try body(try seen($0, within: budget)) }
+            if let view = runner.view { return try body(try seen(view, within: budget, recordingTo: reads)) }
+            return try endpoint.service.read { try body(try seen($0, within: budget, recordingTo: reads)) }
         } catch let fault as ConsulFault {
             throw fault
         } catch is WorkAllowance.Spent {

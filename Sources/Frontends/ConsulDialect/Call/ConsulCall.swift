@@ -36,6 +36,10 @@ final class ConsulCall: ServiceCaller, TurnReader {
     var execution: HandlerRunner.State
     /// The state of `QueryRunner`.
     var blockingQuery = BlockingQuery()
+    /// The state of `WritePreconditions`.
+    var preconditions = WritePreconditions.State()
+    /// The index in the operator's file that resets the ACL bootstrap. Reading the file deletes it.
+    var bootstrapReset: UInt64?
     /// The state of `CallAudit`. Set while an administrative request awaits its outcome.
     var auditEvent: AuditEvent?
     /// Set while the call waits for a view on behalf of `CallerStore`.
@@ -75,19 +79,29 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     private var runner: HandlerRunner { HandlerRunner(call: self) }
     private var audit: CallAudit { CallAudit(call: self) }
+    private var checks: WritePreconditions { WritePreconditions(call: self) }
     private var traffic: ClientTraffic { endpoint.server.settings.authorizer.traffic }
 
-    func begin(_ route: ConsulRoute) { RequestAdmission(call: self).begin(route) }
+    func begin(_ route: ConsulRoute) {
+        checks.begin(route)
+        RequestAdmission(call: self).begin(route)
+    }
 
     // MARK: Submitting
 
-    func submit(_ command: CatalogCommand, tag: Int = 0, _ body: @escaping OutcomeHandler) {
+    /// - Parameter preconditions: in addition to the rows that the request's checks have read.
+    func submit(
+        _ command: CatalogCommand, tag: Int = 0, requiring preconditions: [Precondition] = [],
+        _ body: @escaping OutcomeHandler
+    ) {
+        guard
+            let entry: Command = tag == Self.readTag
+                ? command.command : checks.attach(to: command.command, preconditions)
+        else { return }
         // The initial state and renewals do not count as the client's writes.
         let isCounted: Bool = if case .renewSession = command { false } else { tag != Self.readTag }
         let write: ServiceRequest =
-            isCounted
-            ? traffic.request(for: command.command, from: caller.label(at: endpoint.server))
-            : .command(command.command)
+            isCounted ? traffic.request(for: entry, from: caller.label(at: endpoint.server)) : .command(entry)
         runner.perform { [self] in
             if !isOver { onOutcome = CheckRelinker(call: self).relinkingChecks(after: command, then: body) }
             if tag != Self.readTag { submittedAt = .now() }
@@ -97,8 +111,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// Calls `body` for each step of the outcome.
     func submit(_ restore: SessionRestore, _ body: @escaping OutcomeHandler) {
-        let write: ServiceRequest = traffic.request(
-            for: restore.command, from: caller.label(at: endpoint.server))
+        guard let entry: Command = checks.attach(to: restore.command) else { return }
+        let write: ServiceRequest = traffic.request(for: entry, from: caller.label(at: endpoint.server))
         runner.perform { [self] in
             if !isOver { onOutcome = body }
             endpoint.submit(write, for: self)
@@ -107,6 +121,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
 
     /// Asks the member for an operation that is not a command of Consul's state machine.
     func ask(_ operation: ServiceRequest, _ answer: @escaping () -> ConsulAnswer) {
+        guard !checks.catchUpIfBehind() else { return }
         runner.perform { [self] in
             if !isOver { onDone = answer }
             endpoint.submit(operation, for: self)
@@ -121,6 +136,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
             let isKey: Bool = request.path.hasPrefix("/v1/kv/") || request.path.hasPrefix(FencedPath.prefix)
             endpoint.server.writeLatencies.record(.now() - start, isKey: isKey)
         }
+        guard !checks.repeatsRequest(after: answer, tag: tag) else { return }
         switch answer {
         case .success(.ready): endpoint.awaitView(self)
         case .success(.outcome(.refused(let refusal, _) as CatalogOutcome, _)): fail(ConsulFault(refusal))
@@ -134,7 +150,7 @@ final class ConsulCall: ServiceCaller, TurnReader {
             for step in outcome.steps { receive(.success(.outcome(step, slot: slot)), tag: tag) }
         case .success(.done) where onDone != nil: respond(onDone!())
         case .success: fail(ConsulFault("internal error: unexpected result"))
-        case .failure(let error) where tag == Self.readTag:
+        case .failure(let error) where tag == Self.readTag || tag == WritePreconditions.catchUpTag:
             let hasLeader: Bool = endpoint.service.status.leaderID != 0 && !endpoint.server.quorum.isLost
             fail(ConsulFault(ofRead: error, hasLeader: hasLeader))
         case .failure(let error): fail(ConsulFault(error))
@@ -200,6 +216,8 @@ final class ConsulCall: ServiceCaller, TurnReader {
     }
 
     func fail(_ fault: ConsulFault) {
+        // The token may have just been created through another member.
+        if fault.status == .forbidden, checks.catchUpIfPossible() { return }
         if !runner.isRunning { audit.logRefusal(fault) }
         var more = fault.reason.isEmpty || !request.query.contains("explain") ? "" : ": " + fault.reason
         if fault.text == ConsulFault.noLeader.text, request.path == "/v1/snapshot",

@@ -29,14 +29,14 @@ struct RateLimitCheck: CallScoped {
         if request.query.contains("recurse") {
             let lock: [UInt8] = Array((key + (key.hasSuffix("/") ? ".lock" : "/.lock")).utf8)
             return request.method == .GET
-                && (try? store.read { try $0.rights.allows(.read, .key, lock) && $0.all.key(lock) != nil })
+                && (try? store.peek { try $0.rights.allows(.read, .key, lock) && $0.all.key(lock) != nil })
                     == true
         }
         let name = String(key.split(separator: "/").last ?? "")
         guard name != ".lock" else { return request.method != .PUT || request.query.contains("cas") }
         // Each contender for a semaphore has a key that is named after its session.
         guard request.method == .DELETE, let id = UniqueID(name) else { return false }
-        return (try? store.read { try $0.all.session(id) }) != nil
+        return (try? store.peek { try $0.all.session(id) }) != nil
     }
 }
 

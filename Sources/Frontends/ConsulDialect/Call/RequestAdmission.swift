@@ -52,6 +52,15 @@ struct RequestAdmission: CallScoped {
         beginAdmitted(route)
     }
 
+    /// Handles an admitted request again, on the present state of the store.
+    func authorizeAgain(_ route: ConsulRoute) {
+        call.caller.authority = .token
+        do throws(ConsulFault) { try AgentAuthorization(call: call).authorize(route) } catch {
+            return call.fail(error)
+        }
+        beginAdmitted(route)
+    }
+
     private func beginAdmitted(_ route: ConsulRoute) {
         do throws(ConsulFault) {
             let wanted = request.query.values("dc").first ?? request.query.values("datacenter").first

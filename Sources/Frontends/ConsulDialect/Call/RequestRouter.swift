@@ -15,7 +15,9 @@ struct RequestRouter: CallScoped {
         call.blockingQuery.sharedRead = SharedRead(
             route, of: request, acceptsGzip: call.connection?.acceptsGzip == true)
         guard !route.needsEventLoop else { return try handle(route) }
-        if request.method != .GET, route.readsBeforeWriting {
+        if request.method != .GET, route.readsBeforeWriting, !call.preconditions.hasCaughtUp {
+            // Nothing looks at it before the read has succeeded.
+            call.preconditions.hasCaughtUp = true
             return store.inspectLinearizably { [self] _ in
                 try handle(route)
                 return nil

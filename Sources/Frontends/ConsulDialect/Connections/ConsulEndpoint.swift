@@ -42,7 +42,7 @@ final class ConsulEndpoint: Endpoint, @unchecked Sendable {
     var service: any CoordinationService { shell.service }
     var eventLoop: any EventLoop { shell.eventLoop }
 
-    func submit(_ request: ServiceRequest, for call: ConsulCall, tag: Int = 0) {
+    func submit(_ request: ServiceRequest, for call: any ServiceCaller, tag: Int = 0) {
         shell.submit(request, for: call, tag: tag)
     }
     func awaitView(_ call: ConsulCall) { shell.awaitView(call) }

@@ -38,7 +38,8 @@ struct ACLHandler: CallScoped {
 
     /// The first token can be made once, and again where an operator says on a member's machine that it is lost.
     private func bootstrap() throws(ConsulFault) {
-        let reset = endpoint.server.access.settings.takeReset()
+        let reset: UInt64? = call.bootstrapReset ?? endpoint.server.access.settings.takeReset()
+        call.bootstrapReset = reset
         var wanted = AccessToken.newID()
         if !request.body.isEmpty, let chosen = try request.fields().text("BootstrapSecret"), !chosen.isEmpty {
             wanted = chosen

@@ -11,6 +11,7 @@ struct AgentCertificateHandler: CallScoped {
             throw ConsulFault(
                 .forbidden, "this server issues no certificates; set auto_encrypt.allow_tls on all servers")
         }
+        guard !checks.catchUpIfPossible() else { return }
         try runner.charge(units: HandlerRunner.signatureUnits)
         let csr: CertificateRequest = try AgentCertificateAuthority.request(
             try request.fields().text("CSR") ?? "", of: nodeName, in: datacenter)

@@ -18,7 +18,7 @@ struct AgentHandler: CallScoped {
         case .members: store.inspect { [self] in .json(.list(try members(in: $0))) }
         case .reload, .leave, .join:
             try store.rights().demand(.write, .agent, nodeName)
-            try control(route)
+            if !checks.catchUpIfPossible() { try control(route) }
         case .host:
             try store.rights().demand(.read, .operators)
             call.respond(.json(HostReport.current))
@@ -36,6 +36,7 @@ struct AgentHandler: CallScoped {
 
     func setToken(_ name: String) throws(ConsulFault) {
         try store.rights().demand(.write, .agent, nodeName)
+        guard !checks.catchUpIfPossible() else { return }
         let key: String = try AgentTokens.key(forName: name)
         let secret: String = try AgentTokens.secret(in: request.body)
         runner.perform { [self] in

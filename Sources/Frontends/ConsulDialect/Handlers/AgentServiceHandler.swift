@@ -46,6 +46,7 @@ struct AgentServiceHandler: CallScoped {
 
     private func apply(_ changes: [NodeChange]) {
         guard let localAgent else { return submit(inTurn: changes[...]) }
+        guard !checks.catchUpIfPossible() else { return }
         runner.perform { [self] in call.respond(after: localAgent.apply(changes, token: caller.secret)) }
     }
 

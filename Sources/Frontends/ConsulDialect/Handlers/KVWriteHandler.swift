@@ -60,7 +60,7 @@ struct KVWriteHandler: CallScoped {
     ) throws(ConsulFault) {
         let refusal: ConsulFault = Self.neverIssued("\(fence)")
         guard fence > 0 else { throw refusal }
-        if try store.read({ try $0.all.lockIndex(of: key) }) >= fence { return try write() }
+        if try store.peek({ try $0.all.lockIndex(of: key) }) >= fence { return try write() }
         // The lock may have been acquired through another member.
         store.inspectLinearizably { seen in
             guard try seen.all.lockIndex(of: key) >= fence else { throw refusal }
@@ -120,7 +120,7 @@ struct KVWriteHandler: CallScoped {
     /// another session acquires the key first. The member has then caught up, and the check is repeated. The
     /// state machine itself checks a fence only for a put.
     private func deleteFenced(_ key: [UInt8], cas: UInt64?, fence: UInt64, attempt: Int) throws(ConsulFault) {
-        let (modified, lockIndex, keysIndex) = try store.read {
+        let (modified, lockIndex, keysIndex) = try store.peek {
             (
                 UInt64(try $0.all.key(key)?.modified ?? 0), try $0.all.lockIndex(of: key),
                 try $0.all.keysIndex()
@@ -133,7 +133,7 @@ struct KVWriteHandler: CallScoped {
             switch outcome {
             case .done(let index):
                 // The key was absent, but a stale copy may have hidden a later holder.
-                let isFenced = try expected == 0 && store.read { try $0.all.lockIndex(of: key) } > fence
+                let isFenced = try expected == 0 && store.peek { try $0.all.lockIndex(of: key) } > fence
                 return flagResponse(!isFenced, at: index)
             case .refusedKey(.staleIndex, let index):
                 if cas != nil, attempt > 1 { return flagResponse(false, at: index) }
@@ -186,7 +186,7 @@ struct KVWriteHandler: CallScoped {
     ) -> Bool {
         let now = endpoint.eventLoop.now
         let deadline = deadline ?? now + .nanoseconds(Int64(Self.longestHold.nanoseconds))
-        guard now < deadline, let delay = try? store.read({ try $0.all.delay(of: key) ?? (.zero, .zero) }),
+        guard now < deadline, let delay = try? store.peek({ try $0.all.delay(of: key) ?? (.zero, .zero) }),
             delay.left <= Self.longestHold,
             delay.left <= max(Self.holdStep, TimeSpan(nanoseconds: delay.whole.nanoseconds / 4))
         else { return false }

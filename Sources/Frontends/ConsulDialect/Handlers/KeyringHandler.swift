@@ -36,6 +36,7 @@ struct KeyringHandler: CallScoped {
         {
             throw ConsulFault(objection)
         }
+        guard !checks.catchUpIfPossible() else { return }
         let datacenter: String = datacenter
         runner.perform { [self] in
             call.respond(

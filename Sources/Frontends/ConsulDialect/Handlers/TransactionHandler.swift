@@ -40,12 +40,11 @@ struct TransactionHandler: CallScoped {
             }
         }
         let writes = parts.contains(where: \.writes)
-        if writes { try refuseDenied(&parts) }
+        if writes, try refuseDenied(&parts), checks.catchUpIfPossible() { return }
         let operations = parts.compactMap(\.operation)
         guard operations.count == parts.count, writes else { return try look(parts, writes: writes) }
         let rights = try store.rights()
-        try refuseOversizedResponse(of: operations)
-        call.submit(.transaction(operations)) { [self] outcome in
+        call.submit(.transaction(operations), requiring: try sizeLimit(of: operations)) { [self] outcome in
             switch outcome {
             case .transaction(let results): return response(with: results, for: rights)
             case .responseTooLarge:
@@ -63,16 +62,15 @@ struct TransactionHandler: CallScoped {
         }
     }
 
-    /// A committed transaction cannot be taken back, so one that reads much is tried on this member's store first.
-    private func refuseOversizedResponse(of operations: [TransactionOperation]) throws(ConsulFault) {
+    /// A committed transaction cannot be taken back, so one that reads much has a precondition. It is tried on this member's
+    /// store first, which spares the other members that work if it is refused.
+    private func sizeLimit(of operations: [TransactionOperation]) throws(ConsulFault) -> [Precondition] {
         let readsTree: Bool = operations.contains { if case .key(.getTree) = $0 { true } else { false } }
-        guard readsTree || operations.count(where: \.changesNothing) > 32,
-            case .responseTooLarge = try store.read({ try $0.all.outcome(of: operations) })
-        else { return }
-        throw ConsulFault(
-            .payloadTooLarge,
-            "The transaction was not applied, because its response \(Self.exceedsLimit); read fewer keys at once"
-        )
+        guard readsTree || operations.count(where: \.changesNothing) > 32 else { return [] }
+        if case .responseTooLarge = try store.peek({ try $0.all.outcome(of: operations) }) {
+            throw ConsulFault(LedgerRefusal.responseTooLarge)
+        }
+        return [.responseFits]
     }
 
     /// Returns the response of an applied transaction, or nil if it is large and the read pool encodes it.
@@ -98,20 +96,21 @@ struct TransactionHandler: CallScoped {
         return nil
     }
 
-    /// Where anything may not be done nothing is, and only that is told.
-    private func refuseDenied(_ parts: inout [TransactionPart]) throws(ConsulFault) {
-        guard endpoint.server.access.settings.isOn else { return }
+    /// Where anything may not be done nothing is, and only that is told. Returns whether that is so.
+    private func refuseDenied(_ parts: inout [TransactionPart]) throws(ConsulFault) -> Bool {
+        guard endpoint.server.access.settings.isOn else { return false }
         let denied = try store.read { seen in
             try parts.indices.filter { index in
                 try parts[index].operation.map { try !seen.allows($0) } ?? false
             }
         }
-        guard !denied.isEmpty else { return }
+        guard !denied.isEmpty else { return false }
         let errors = denied.map { ($0, "Permission denied") }
         for index in parts.indices {
             parts[index].operation = nil
             parts[index].fault = errors.first { $0.0 == index }?.1 ?? ""
         }
+        return true
     }
 
     /// Nothing is to be written, as everything only reads or something is wrong already; what else fails is told as well.
@@ -202,7 +201,7 @@ extension SeenCatalog {
             switch operation.place {
             case .node(let node): return rights.allows(level, .node, node.name)
             case .service(let service, let node):
-                let known = try all.services(of: node).first { CatalogNames.areSame($0.id, service.id) }
+                let known = try all.registeredService(service.id, on: node)
                 // It may have another name than it is said to have.
                 let names = [service.name, known?.name ?? "", service.destination ?? ""].filter {
                     !$0.isEmpty
@@ -211,13 +210,12 @@ extension SeenCatalog {
                     ? rights.allows(level, .service, "")
                     : names.allSatisfy { rights.allows(level, .service, $0) }
             case .check(let check, let node):
-                let known = try all.checks(of: node).first { CatalogNames.areSame($0.id, check.id) }
-                let services = try all.services(of: node)
+                let known = try all.registeredCheck(check.id, on: node)
                 // It may be another service's than it is said to be.
                 var ids = [known?.serviceID ?? check.serviceID]
                 if !check.serviceID.isEmpty { ids.append(check.serviceID) }
-                return ids.allSatisfy { id in
-                    services.first { CatalogNames.areSame($0.id, id) }.map {
+                return try ids.allSatisfy { id in
+                    try all.registeredService(id, on: node).map {
                         rights.allows(level, .service, $0.name)
                     } ?? rights.allows(level, .node, node)
                 }

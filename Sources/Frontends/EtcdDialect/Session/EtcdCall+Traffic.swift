@@ -12,9 +12,12 @@ extension EtcdCall {
     }
 
     /// The request for a command of this call, with its user and, if it can change keys, its origin.
-    final func request(for command: Command) throws(EtcdFault) -> ServiceRequest {
+    final func request(for command: Command, requiring preconditions: [Precondition] = []) throws(EtcdFault)
+        -> ServiceRequest
+    {
         let user: AccessBook.User? = credential == nil ? nil : try endpoint.user(with: credential)
-        let signed: Command = user.map { ActingCommand(command, by: $0.acting).encoded } ?? command
+        var signed: Command = user.map { ActingCommand(command, by: $0.acting).encoded } ?? command
+        if !preconditions.isEmpty { signed = signed.requiring(preconditions) }
         guard method.changesKeys else { return .command(signed) }
         return endpoint.server.authorizer.traffic.request(for: signed, from: client(as: user))
     }

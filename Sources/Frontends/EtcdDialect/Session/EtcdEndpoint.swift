@@ -131,10 +131,13 @@ final class EtcdEndpoint: Endpoint, @unchecked Sendable {
         }
     }
 
-    func submit(_ command: KeyValueCommand, for call: EtcdCall, tag: Int = 0) {
+    func submit(
+        _ command: KeyValueCommand, requiring preconditions: [Precondition] = [], for call: EtcdCall,
+        tag: Int = 0
+    ) {
         do {
             try refuseMirroredWrite(command)
-            submit(try call.request(for: command.command), for: call, tag: tag)
+            submit(try call.request(for: command.command, requiring: preconditions), for: call, tag: tag)
         } catch { call.fail(error) }
     }
 

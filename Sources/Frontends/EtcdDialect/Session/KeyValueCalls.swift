@@ -43,9 +43,7 @@ extension UnaryCall {
         if !operation.mayReleaseLock { try admit(isWrite: true, key: operation.range.key) }
         try checkSize(message)
         guard operation.previousKeyValue else { return submit(.delete(operation)) }
-        var equivalent = KeyValueTransaction()
-        equivalent.success = [.delete(operation)]
-        try submit(.delete(operation), ifResponseFits: equivalent)
+        try submit(ifResponseFits: .delete(operation))
     }
 
     private func onTxn(_ message: UnsafeRawBufferPointer) throws(EtcdFault) {

@@ -7,7 +7,7 @@ extension UnaryCall {
     func submit(writing transaction: KeyValueTransaction) throws(EtcdFault) {
         let revisions: [Int64] = transaction.rangeRevisions
         guard !revisions.isEmpty else {
-            return try submit(.transaction(transaction), ifResponseFits: transaction)
+            return try submit(ifResponseFits: .transaction(transaction))
         }
         // This member may not have applied the jump yet.
         submit(.linearizableRead) { (call: UnaryCall, _: ServiceAnswer) throws(EtcdFault) in
@@ -16,7 +16,7 @@ extension UnaryCall {
                 throw EtcdFault(reading: error)
             }
             guard !revisions.contains(where: skipped.contains) else { throw .compacted }
-            try call.submit(.transaction(transaction), ifResponseFits: transaction)
+            try call.submit(ifResponseFits: .transaction(transaction))
         }
     }
 }

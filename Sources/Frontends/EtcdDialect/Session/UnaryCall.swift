@@ -11,6 +11,8 @@ final class UnaryCall: EtcdCall, TurnReader {
         case request
         /// The outcome of a command, which is all that the response needs.
         case outcome
+        /// As `outcome`, of a command that is submitted again without its preconditions if a member runs release 0.5.
+        case conditionalOutcome(KeyValueCommand)
         /// As `outcome`, and then until this member has removed what was compacted before `revision`.
         case compaction(before: Int64)
         /// That a local read sees everything applied anywhere before the request.
@@ -69,6 +71,11 @@ final class UnaryCall: EtcdCall, TurnReader {
         endpoint.submit(command, for: self)
     }
 
+    func submit(_ command: KeyValueCommand, requiring preconditions: [Precondition]) {
+        stage = .conditionalOutcome(command)
+        endpoint.submit(command, requiring: preconditions, for: self)
+    }
+
     func submit(_ command: LedgerCommand) {
         stage = .outcome
         endpoint.submit(command, for: self)
@@ -107,6 +114,10 @@ final class UnaryCall: EtcdCall, TurnReader {
 
     override func onAnswer(_ answer: Result<ServiceAnswer, ServiceError>, tag: Int) throws(EtcdFault) {
         if case .membership(let request) = stage { return try onMembersChanged(answer, request) }
+        if case .conditionalOutcome(let command) = stage {
+            if case .failure(.notUnderstoodByAll) = answer { return submit(command) }
+            stage = .outcome
+        }
         let answer: ServiceAnswer =
             switch answer {
             case .success(let answer): answer

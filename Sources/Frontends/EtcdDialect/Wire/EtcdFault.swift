@@ -153,7 +153,8 @@ extension EtcdFault {
         case .corrupt: self = .corrupt
         case .readOnly: self = .etcd(.failedPrecondition, LedgerRefusal.readOnlyReason)
         case .userMissing: self = .userNameEmpty
-        case .rulesChanged: self = .authRevisionOld
+        case .rulesChanged, .preconditionFailed: self = .authRevisionOld
+        case .responseTooLarge: self = .writeResponseTooLarge
         case .permissionDenied: self = .permissionDenied
         }
     }

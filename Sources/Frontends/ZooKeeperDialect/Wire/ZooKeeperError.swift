@@ -78,7 +78,7 @@ extension ZooKeeperError {
     private init(_ refusal: LedgerRefusal) {
         switch refusal {
         case .leaseNotFound: self = .sessionExpired
-        case .leaseExists: self = .systemError
+        case .leaseExists, .preconditionFailed, .responseTooLarge: self = .systemError
         case .leaseTooLong: self = .badArguments
         case .noSpace: self = .quotaExceeded
         case .corrupt: self = .dataInconsistency

@@ -86,7 +86,7 @@ struct ArchiveReplay {
     private mutating func apply(_ item: AppliedCommands.Item, of file: String, in turn: inout Turn) throws {
         let before: Int64 = ledger.revision
         var expected: Int64 = item.revision
-        try EntryPayload.withCommand(in: item.payload) {
+        try EntryPayload.withWholeCommand(in: item.payload) {
             (command: UnsafeRawBufferPointer, version: UInt8, space: SpaceID) in
             guard case .point(.revision(let revision)) = target, revision < item.revision else {
                 _ = try ledger.apply(command, version: version, of: space, in: &turn)

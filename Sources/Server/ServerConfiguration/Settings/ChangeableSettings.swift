@@ -52,6 +52,8 @@ package struct ChangeableSettings: Sendable {
             rateLimits = limits
         case .clusterSize: autopilot.clusterSize = try AutopilotSettings.clusterSize(text)
         case .leaderPriorities: autopilot.priorities = try AutopilotSettings.priorities(text)
+        case .downgradeTarget:
+            guard text == "0.5" else { throw UsageError(message: "\(name): the only possible value is 0.5") }
         case .establishedSize, .soleBootstrappers, .endingSessions, .commandVersions: break
         }
     }
