@@ -238,6 +238,39 @@ def test_a_lost_watch_event_is_not_retransmitted_to_a_silent_holder(cluster):
         holder.connection.receive(holder.seconds * 2 / 3)
 
 
+def test_the_kernel_of_a_frozen_member_does_not_retransmit_a_lost_watch_event(cluster):
+    leader, follower, _ = cluster.roles(60)
+    writer, holder = ZnodeLock(leader, "/frozen", 40), ZnodeLock(follower, "/frozen-holder", 6)
+    assert holder.acquire() and holder.ask("addWatch", writer.path, 0)
+    with losing_input(holder.connection):
+        assert writer.acquire()
+        with pytest.raises(Silent):
+            holder.connection.receive(0.5)
+        follower.signal(signal.SIGSTOP)
+        with pytest.raises(Silent):
+            holder.connection.receive(holder.seconds / 2)
+    # TCP's next attempt would come within this time.
+    with pytest.raises((Silent, Closed)):
+        holder.connection.receive(holder.seconds)
+
+
+@pytest.mark.parametrize(("count", "size"), [(20, 50_000), (2000, 500)], ids=["large responses", "many requests"])
+def test_a_holder_that_reads_slowly_keeps_its_session(cluster, count, size):
+    leader, follower, _ = cluster.roles(60)
+    data, holder = ZnodeLock(leader, f"/data-{size}", 40), ZnodeLock(follower, f"/slow-{size}", 4)
+    assert data.ask("create", data.path, bytes(size), ANYONE, 0) and holder.acquire()
+    connection = holder.connection
+    connection.write(b"".join(connection.request("getData", (data.path, False))[1] for _ in range(count)))
+    began, pings, received = time.monotonic(), 0, 0
+    while received < count:
+        received += connection.receive().xid != PING_XID
+        time.sleep(max(0, began + received * size / 100_000 - time.monotonic()))
+        if time.monotonic() > began + pings:
+            connection.write(connection.request("ping", ())[1])
+            pings += 1
+    assert not ZnodeLock(leader, holder.path, 40).acquire()
+
+
 def test_a_lost_watch_event_is_not_retransmitted_after_the_member_has_stopped():
     with zookeeper.start("synod-cfg") as cluster:
         [member] = cluster.members

@@ -52,6 +52,10 @@ package struct SessionConfirmation: Hashable, Sendable {
 
     package func maySend(at now: Instant) -> Bool { now + margin < confirmed + part(1, of: 3) }
 
+    /// For how long the kernel may retransmit what is sent now. The host must set this before it sends, because a frozen
+    /// member cannot take anything back.
+    package func deliveryTime(at now: Instant) -> TimeSpan { (confirmed + part(1, of: 3)).since(now) }
+
     /// A renewal always gets a quarter of the timeout, so that an election rarely costs a connection. For a silent client,
     /// see `mustDisconnectIfSilent`.
     package func mustDisconnect(at now: Instant) -> Bool {
@@ -62,7 +66,7 @@ package struct SessionConfirmation: Hashable, Sendable {
     /// Whether the session of a silent client could expire before the host asks again, after `interval`.
     ///
     /// A message that the network has queued postpones the moment at which the client gives up. The end of the connection
-    /// usually follows that message in time. It does not follow a retransmission, which the host stops when `maySend` ends.
+    /// usually follows that message in time. It does not follow a retransmission, which ends with `deliveryTime`.
     package func mustDisconnectIfSilent(at now: Instant, interval: TimeSpan) -> Bool {
         guard renewing == nil, lastHeard + part(1, of: 2) <= now else { return false }
         return confirmed + part(3, of: 4) <= now && confirmed + timeout <= now + interval + margin

@@ -1,3 +1,4 @@
+import Automata
 import Listening
 import NIOCore
 
@@ -15,10 +16,10 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     private var hasHeldRead = false
     /// Of the connection's output, which stays there until all of it has left.
     private var sentBytes = 0
-    private var isSending = false
     private var isPausing = false
     private var endsAfterwards = false
     private var meter: ConnectionMeter?
+    private var retransmissions = RetransmissionLimit()
     private var unanswered: UnansweredFrames = UnansweredFrames()
 
     init(endpoint: ZooKeeperEndpoint) { self.endpoint = endpoint }
@@ -29,6 +30,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         self.context = context
         meter = ConnectionMeter.of(context.channel)
         meter?.setInput(.incomplete)
+        meter?.pausesReads = false
+        context.channel.limitUnsentOutput(bytes: Self.pieceBytes)
         connection = endpoint.connect(from: Self.address(context.remoteAddress), self)
         connection.counters = ConnectionCounters(
             port: context.remoteAddress?.port ?? 0, established: endpoint.wallTime)
@@ -140,19 +143,20 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     }
 
     func read(context: ChannelHandlerContext) {
-        hasHeldRead = isOverloaded || !context.channel.isWritable
+        // A client that reads slowly must still be heard. Its requests wait for `ClientConnection.hasRoom`.
+        hasHeldRead = isOverloaded
         if !hasHeldRead { context.read() }
     }
 
     func channelWritabilityChanged(context: ChannelHandlerContext) {
-        if isSending { sendMore(context) }
+        if hasUnsent { sendMore(context) }
         readOn()
         context.fireChannelWritabilityChanged()
     }
 
     private func readOn() {
-        guard let context, context.channel.isWritable, !isSending else { return }
-        if connection.awaitsRoom { answerMore(context) }
+        guard let context else { return }
+        if connection.awaitsRoom, context.channel.isWritable, !hasUnsent { answerMore(context) }
         guard hasHeldRead, !isOverloaded else { return }
         hasHeldRead = false
         context.read()
@@ -174,35 +178,39 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
     /// A task that is due at once would run before the event loop looks at other sockets.
     private static let pause = TimeAmount.microseconds(20)
 
+    private var hasUnsent: Bool { sentBytes < connection.output.bytes.count }
+
     func flush(endsAfterwards: Bool) {
         self.endsAfterwards = self.endsAfterwards || endsAfterwards
-        if let context, !isSending, !connection.maySend {
-            return self.endsAfterwards ? close(context) : reportHeldBytes()
+        guard let context else { return }
+        if self.endsAfterwards {
+            if connection.maySend { write(upTo: connection.output.bytes.count, context) }
+            return close(context)
         }
-        if let context, !isSending || endsAfterwards { send(context) } else { reportHeldBytes() }
+        if !isPausing { sendPiece(context) }
+        reportHeldBytes()
+        readOn()
     }
 
-    private func send(_ context: ChannelHandlerContext) {
-        let count = connection.output.bytes.count
-        let end = endsAfterwards ? count : min(sentBytes + Self.pieceBytes, count)
+    /// Otherwise the output waits for a renewal, or until the client takes more.
+    private func sendPiece(_ context: ChannelHandlerContext) {
+        guard hasUnsent, context.channel.isWritable, connection.maySend else { return }
+        write(upTo: min(sentBytes + Self.pieceBytes, connection.output.bytes.count), context)
+        if hasUnsent { sendMore(context) }
+    }
+
+    private func write(upTo end: Int, _ context: ChannelHandlerContext) {
+        guard sentBytes < end else { return }
         var piece = context.channel.allocator.buffer(capacity: end - sentBytes)
         piece.writeBytes(connection.output.bytes[sentBytes..<end])
         sentBytes = end
-        isSending = end < count
-        if !isSending {
+        if !hasUnsent {
             sentBytes = 0
             connection.output.removeAll()
             connection.output.trim(to: 1 << 16)
         }
-        reportHeldBytes()
-        if piece.readableBytes > 0 { context.writeAndFlush(wrapOutboundOut(piece), promise: nil) }
-        if isSending {
-            sendMore(context)
-        } else if endsAfterwards {
-            close(context)
-        } else {
-            readOn()
-        }
+        retransmissions.willSend(within: connection.deliveryTime, on: context.channel)
+        context.writeAndFlush(wrapOutboundOut(piece), promise: nil)
     }
 
     private func sendMore(_ context: ChannelHandlerContext) {
@@ -212,11 +220,20 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         context.eventLoop.scheduleTask(in: Self.pause) {
             let handler = handler.value
             handler.isPausing = false
-            if let context = handler.context, handler.isSending { handler.send(context) }
+            guard handler.hasUnsent, !handler.endsAfterwards else { return }
+            handler.endpoint.traffic.readClock()
+            handler.connection.onOutputTaken()
+            handler.flush(endsAfterwards: false)
+            handler.endpoint.flush()
         }
     }
 
-    /// How long a client may take for what is still to leave.
+    func checkDelivery() {
+        guard let channel: any Channel = context?.channel else { return }
+        retransmissions.check(channel, time: connection.deliveryTime)
+    }
+
+    /// How long a client without a session may take for what is still to leave.
     private static let patience = TimeAmount.seconds(10)
 
     /// Behind everything that was written.
@@ -225,9 +242,11 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         guard channel.isActive else { return channel.close(promise: nil) }
         // Output that arrives late would make the client trust its session for longer, and would hold up the FIN.
         guard !channel.isRetransmitting else { return channel.reset() }
-        if connection.reliesOnSession { channel.resetOnceRetransmitting() }
+        let limit: TimeAmount? = connection.deliveryTime.map { .nanoseconds(Int64($0.nanoseconds)) }
         let isWritten = context.writeAndFlush(wrapOutboundOut(ByteBuffer()))
-        let timer = context.eventLoop.scheduleTask(in: Self.patience) { channel.close(promise: nil) }
+        let timer = context.eventLoop.scheduleTask(in: limit ?? Self.patience) {
+            if limit == nil { channel.close(promise: nil) } else { channel.reset() }
+        }
         channel.closeFuture.whenComplete { _ in timer.cancel() }
         isWritten.whenComplete { _ in channel.closeOnceSent() }
     }
@@ -237,8 +256,8 @@ final class ClientSocketHandler: ChannelDuplexHandler, ClientSocket {
         context.close(mode: mode, promise: promise)
     }
 
-    /// TCP may not have noticed a loss yet, and the kernel would keep retransmitting after the close.
+    /// The kernel would keep retransmitting after the close, and the FIN need not arrive together with a late message.
     private func prepareToClose(_ channel: any Channel) {
-        if connection.reliesOnSession { channel.limitRetransmissions() }
+        if connection.deliveryTime != nil { retransmissions.restore(.zero, on: channel) }
     }
 }

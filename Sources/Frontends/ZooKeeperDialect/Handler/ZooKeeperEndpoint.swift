@@ -24,6 +24,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     private var withOutput: [ClientConnection] = []
     /// What was heard over connections that have ended since sessions were last looked after.
     private var heardBeforeEnd: [LeaseID] = []
+    /// The handshakes since then that try to resume a session.
+    private var resumptions: [ConnectRequest] = []
     private var repair = ClusterConfiguration.Repair()
 
     /// In which connections read, while they do.
@@ -69,6 +71,11 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         renewing[connection.number] = nil
         guard connection.wasHeard, connection.sessionTimeout > 0, !connection.isReadOnly else { return }
         heardBeforeEnd.append(connection.actor.session.lease(over: connection.actor.attachment))
+    }
+
+    /// A handshake counts as a ping. Resuming a session is a write, which may have to wait behind a large command.
+    func noteHandshake(_ request: ConnectRequest) {
+        if request.session != nil { resumptions.append(request) }
     }
 
     func releaseHandshakes() {
@@ -215,7 +222,8 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
     /// Keeps the sessions alive that were heard, and ends connections whose session is over or goes on elsewhere. Called
     /// several times in the shortest timeout.
     func lookAfterSessions() {
-        guard !shell.isClosed, !connections.isEmpty || !heardBeforeEnd.isEmpty else { return }
+        guard !shell.isClosed, !connections.isEmpty || !heardBeforeEnd.isEmpty || !resumptions.isEmpty
+        else { return }
         traffic.readClock()
         endSilentStrangers(at: traffic.now)
         // Of one that is over, or goes on elsewhere, the lease is gone.
@@ -224,6 +232,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         do {
             try service.read { reader in
                 let tree = TreeReader(reader)
+                heard += try leasesBeingResumed(in: tree)
                 for connection in Array(connections.values)
                 where connection.isOpen && !connection.isReadOnly {
                     guard let session = try tree.session(connection.actor.session),
@@ -258,6 +267,18 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         flush()
     }
 
+    private func leasesBeingResumed(in tree: TreeReader) throws -> [LeaseID] {
+        for connection: ClientConnection in connections.values {
+            if case .attaching(let request) = connection.phase { noteHandshake(request) }
+        }
+        return try exchange(&resumptions, with: []).compactMap { (request: ConnectRequest) -> LeaseID? in
+            guard let id: SessionID = request.session, try tree.accepts(request.password, for: id) == true,
+                !settings.authorizer.traffic.endingSessions.contains(.zookeeper(id))
+            else { return nil }
+            return try tree.session(id)?.lease
+        }
+    }
+
     /// Disconnects the clients that would otherwise rely on a session which this member cannot confirm.
     func checkQuorum() {
         guard !shell.isClosed else { return }
@@ -269,7 +290,7 @@ final class ZooKeeperEndpoint: Endpoint, @unchecked Sendable {
         for connection in Array((isSilent ? connections : renewing).values) {
             connection.endIfUnconfirmed(silence: isSilent ? silence : .zero)
         }
-        for connection in connections.values { connection.endIfOutputIsLate() }
+        for connection in connections.values { connection.socket?.checkDelivery() }
         flush()
     }
 

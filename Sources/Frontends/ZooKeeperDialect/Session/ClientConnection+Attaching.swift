@@ -18,6 +18,7 @@ extension ClientConnection {
         guard !endpoint.server.isMigrating else { return end() }
         phase = .attaching(request)
         if endpoint.server.isReadOnly { return attachReadOnly(request) }
+        endpoint.noteHandshake(request)
         // What the client has seen elsewhere it must find here. And a command that waited here for a quorum could later take
         // the session away from the member to which the client has moved.
         if request.lastZxidSeen > endpoint.revision || isCutOff(for: request, endpoint.server.quorum.silence)

@@ -1,7 +1,6 @@
 import Automata
 import Coordination
 import Endpoints
-import Listening
 
 // Applies `SessionConfirmation` and `QuorumContact`. ZooKeeper's clients learn that a lock is in doubt only by losing their
 // connection, and every message postpones that.
@@ -14,8 +13,23 @@ extension ClientConnection {
     /// Whether `output` may leave. Otherwise it waits for a renewal, and is discarded if the connection ends first.
     var maySend: Bool { sessionTimeout == 0 || confirmation?.maySend(at: endpoint.now) ?? true }
 
-    /// Whether the client takes each message that arrives as proof that its session is alive.
-    var reliesOnSession: Bool { sessionTimeout != 0 && !hasClosedSession }
+    /// How late a message that is sent now may arrive. Nil unless the client takes it as proof that its session is alive.
+    var deliveryTime: TimeSpan? {
+        guard sessionTimeout != 0, !hasClosedSession, !isReadOnly else { return nil }
+        return confirmation?.deliveryTime(at: endpoint.now) ?? Self.farewellTime
+    }
+
+    /// For the output of `endAfterOutput`.
+    private static let farewellTime: TimeSpan = .milliseconds(250)
+
+    /// The client has made room for more of a long output. That counts as a ping, because its pings may be stuck behind
+    /// requests that the member does not read yet.
+    func onOutputTaken() {
+        guard isOpen else { return }
+        wasHeard = true
+        confirmation?.onHeard(at: endpoint.now)
+        renewSessionIfDue()
+    }
 
     func renewSessionIfDue() {
         if confirmation?.beginRenewalIfDue(at: endpoint.now) == true { renewSession() }
@@ -71,17 +85,6 @@ extension ClientConnection {
             }
         case .open, .connecting, .reporting, .ended: break
         }
-    }
-
-    /// What may not be sent any more must not be retransmitted either. Call it every `QuorumMonitor.tickInterval`.
-    func endIfOutputIsLate() {
-        let nextTick: Instant =
-            endpoint.now + TimeSpan(nanoseconds: UInt64(QuorumMonitor.tickInterval.nanoseconds))
-        guard isOpen, !isReadOnly, confirmation?.maySend(at: nextTick) == false,
-            socket?.channel?.isRetransmitting == true
-        else { return }
-        note(.lostConnection, "was disconnected: it has been silent, and packets to it are being lost")
-        end()
     }
 
     /// The client can resume its session until that expires.

@@ -6,6 +6,8 @@ import NIOCore
 protocol ClientSocket: AnyObject {
     /// What was written leaves at the end of the turn; the connection ends then, where it is to.
     func flush(endsAfterwards: Bool)
+    /// See `RetransmissionLimit.check`.
+    func checkDelivery()
     /// Nil once the socket is closed.
     var channel: (any Channel)? { get }
 }
@@ -160,8 +162,12 @@ final class ClientConnection: ServiceCaller, TurnReader {
     private func begin(in view: TreeView?) {
         while reconfiguring == nil, !awaitsKerberos, let number = requests.next {
             let state = requests.stateOfNext
-            if refuseWithoutQuorum(number, state) { continue }
             renewSessionIfDue()
+            guard hasRoom else {
+                awaitsRoom = true
+                return
+            }
+            if refuseWithoutQuorum(number, state) { continue }
             switch state {
             case _ where mustProveIdentity && !state.isProof:
                 guard requests.isSettled else { return }
@@ -196,10 +202,6 @@ final class ClientConnection: ServiceCaller, TurnReader {
                 guard let view else {
                     if !awaitsView { endpoint.awaitView(self) }
                     awaitsView = true
-                    return
-                }
-                guard hasRoom else {
-                    awaitsRoom = true
                     return
                 }
                 guard !mustHearFirst(request, view) else { return }

@@ -1,6 +1,13 @@
 import Glibc
 import NIOCore
 
+/// What the kernel holds of a connection's output.
+package struct KernelOutput {
+    /// Usually because the peer reads slowly.
+    package var hasUnsent: Bool = false
+    package var hasUnacknowledged: Bool = false
+}
+
 // Call these on the channel's event loop.
 extension Channel {
     /// Whether TCP has timed out waiting for the peer to acknowledge data, and is sending it again.
@@ -13,38 +20,37 @@ extension Channel {
         return isRetransmitting
     }
 
-    /// Whether the kernel holds output that it has not sent yet, usually because the peer reads slowly.
-    private var hasUnsentOutput: Bool {
-        // This is `tcpi_notsent_bytes`, which glibc's `tcp_info` lacks.
-        let index: Int = 36
-        var hasUnsentOutput: Bool = false
+    package var kernelOutput: KernelOutput {
+        // These are `tcpi_unacked` and `tcpi_notsent_bytes`, of which glibc's `tcp_info` lacks the second.
+        let (unacknowledged, unsent): (Int, Int) = (6, 36)
+        var output = KernelOutput()
         (self as? any SocketOptionProvider)?.unsafeGetSocketOption(
             level: .tcp, name: .init(rawValue: TCP_INFO)
         )
-        .assumeIsolated().whenSuccess { (fields: SIMD64<UInt32>) in hasUnsentOutput = fields[index] > 0 }
-        return hasUnsentOutput
+        .assumeIsolated().whenSuccess { (fields: SIMD64<UInt32>) in
+            output = KernelOutput(
+                hasUnsent: fields[unsent] > 0, hasUnacknowledged: fields[unacknowledged] > 0)
+        }
+        return output
     }
-
-    private static var pollInterval: TimeAmount { .milliseconds(50) }
 
     /// Closes the connection when the kernel has sent all its output.
     package func closeOnceSent() {
-        guard isActive, hasUnsentOutput else { return close(promise: nil) }
-        eventLoop.scheduleTask(in: Self.pollInterval) { self.closeOnceSent() }
+        guard isActive, kernelOutput.hasUnsent else { return close(promise: nil) }
+        eventLoop.scheduleTask(in: .milliseconds(50)) { self.closeOnceSent() }
     }
 
-    /// Resets the connection if TCP begins to retransmit before it is closed.
-    package func resetOnceRetransmitting() {
-        guard isActive else { return }
-        guard !isRetransmitting else { return reset() }
-        eventLoop.scheduleTask(in: Self.pollInterval) { self.resetOnceRetransmitting() }
+    /// Makes the kernel give the connection up when it has retransmitted for this long, even if the process is frozen or has
+    /// closed the socket. It does the same if the peer's receive window stays closed. With 0 there is no such limit.
+    package func limitRetransmissions(milliseconds: Int) {
+        try? syncOptions?.setOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: milliseconds)
     }
 
-    /// Makes the kernel give the connection up after one retransmission, even if the socket is closed by then. It does the same
-    /// if the peer's receive window stays closed, so a slow reader loses the output that has not been sent.
-    package func limitRetransmissions() {
-        // Linux checks this limit of 1 ms only after a retransmission timeout.
-        try? syncOptions?.setOption(.tcpOption(.init(rawValue: TCP_USER_TIMEOUT)), value: 1)
+    /// The kernel takes no further output while it holds this much that it has not sent. The channel is unwritable once it holds
+    /// half as much itself.
+    package func limitUnsentOutput(bytes: Int) {
+        try? syncOptions?.setOption(.writeBufferWaterMark, value: .init(low: bytes / 4, high: bytes / 2))
+        try? syncOptions?.setOption(.tcpOption(.init(rawValue: TCP_NOTSENT_LOWAT)), value: bytes)
     }
 
     /// Closes the connection, and makes the kernel discard what the peer has not acknowledged.

@@ -65,7 +65,7 @@ package final class ConnectionMeter: ChannelDuplexHandler {
 
     /// The connection is about to close because of a limit. Its input and output are dropped.
     package private(set) var isEvicted: Bool = false
-    /// Set this to false at the client's end of a connection, which must read even when it cannot write.
+    /// Set this to false if the connection must read even when it cannot write, as a client's end must.
     package var pausesReads: Bool = true
 
     init(_ limiter: ResourceLimiter, source: ConnectionTable.Source, on eventLoop: any EventLoop) {

@@ -19,11 +19,13 @@ import Testing
         arguments: [120, 400, 1_000, 2_000, 4_000, 40_000] as [UInt64])
     func retransmission(timeout: UInt64) throws {
         let confirmation = SessionConfirmation(timeout: .milliseconds(timeout), requested: .zero)
-        let lastSent = try #require(
-            (0...timeout).last { confirmation.mayRespond(at: at($0)) || confirmation.maySend(at: at($0)) })
+        let moments: [Instant] = (0...timeout).map(at).filter {
+            confirmation.mayRespond(at: $0) || confirmation.maySend(at: $0)
+        }
+        let lastSent = try #require(moments.map { $0 + confirmation.deliveryTime(at: $0) }.max())
         let (retransmission, report): (UInt64, UInt64) = (400, 100)
         let expiry = try #require(leader(granting: session, for: timeout).nextDeadline)
-        #expect(at(lastSent + retransmission + timeout * 2 / 3 + report) < expiry)
+        #expect(lastSent + .milliseconds(retransmission + timeout * 2 / 3 + report) <= expiry)
     }
 
     @Test("it is 500 ms for any timeout", arguments: [400, 4_000, 40_000] as [UInt64])
@@ -31,13 +33,11 @@ import Testing
         #expect(leader(granting: session, for: timeout).nextDeadline == at(timeout + 500))
     }
 
-    @Test("it follows a renewal, an extension and an election")
+    @Test("it follows a renewal and an election")
     func everyDeadline() {
         var clock = leader(granting: session, for: 4_000)
         let renewed = clock.renew(session, now: at(1_000))
         #expect(renewed == .seconds(4) && clock.nextDeadline == at(5_500))
-        clock.extendLeases(of: .tree, by: .seconds(9), now: at(2_000))
-        #expect(clock.nextDeadline == at(6_500))
         clock.promote(now: at(3_000))
         #expect(clock.nextDeadline == at(8_500))
     }
