@@ -69,6 +69,9 @@ public enum ServiceRequest: Sendable {
     /// Answered with `.done` once the change is applied here. The leader makes one at a time.
     case changeMembers(MembershipChange)
     case defragment
+    /// The clients of these commands of the same port have gone. Those that have waited for their turn for longer than the
+    /// request timeout are dropped, and fail with `.timedOut`. Answered with `.done` at once.
+    case abandon(tokens: [UInt64])
     /// Wait until this member has physically removed what was compacted up to the revision.
     case compactionFinished(Int64)
 }

@@ -27,11 +27,12 @@ extension MemberCore {
         expect(
             pending.count { $0.isHeld } <= proposals.held.count,
             "a proposal waits for a leader and is not listed")
+        var queue: StagingQueue = staging.queue
         expect(
-            staging.queue.count == staging.queue.large.count || staging.heldAccount != nil,
+            queue.takeReady(except: staging.heldAccount).isEmpty,
             "writes are held back although no command is being staged")
         expect(
-            staging.queue.announcement == nil || !staging.queue.large.isEmpty,
+            staging.queue.announcement == nil || staging.queue.current != nil,
             "a large command is announced although none is queued")
         for read: ReadTable.Pending in reads.pending where !storage.isSuspended {
             guard case .confirmed(let slot) = read.state else { continue }

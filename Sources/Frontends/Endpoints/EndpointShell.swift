@@ -47,11 +47,13 @@ package final class EndpointShell: @unchecked Sendable {
 
     private weak var endpoint: (any Endpoint)?
     private var port: (any ServicePort)!
-    private var waiting = Slab<(caller: (any ServiceCaller)?, tag: Int)>()
+    private var waiting = Slab<(caller: (any ServiceCaller)?, tag: Int, isCommand: Bool)>()
     private var readers: [any TurnReader] = []
     private var readersWaitForTurn = false
     private var hasUnflushed = false
     private var isFlushing = false
+    /// Pending while a command may be waiting for its outcome.
+    private var abandonmentCheck: Scheduled<Void>?
 
     package init(_ service: any CoordinationService, on eventLoop: any EventLoop) {
         self.service = service
@@ -71,7 +73,8 @@ package final class EndpointShell: @unchecked Sendable {
     package func close() {
         guard !isClosed else { return }
         isClosed = true
-        for (caller, _) in waiting.values { caller?.onStop() }
+        abandonmentCheck.take()?.cancel()
+        for (caller, _, _) in waiting.values { caller?.onStop() }
         port.close()
     }
 
@@ -83,8 +86,25 @@ package final class EndpointShell: @unchecked Sendable {
             caller?.onStop()
             return
         }
-        port.submit(request, token: waiting.insert((caller, tag)))
+        let isCommand: Bool = if case .command = request { caller != nil } else { false }
+        port.submit(request, token: waiting.insert((caller, tag, isCommand)))
         hasUnflushed = true
+        if isCommand, abandonmentCheck == nil { scheduleAbandonmentCheck() }
+    }
+
+    /// Tells the service of the commands whose clients have gone.
+    private func scheduleAbandonmentCheck() {
+        abandonmentCheck = eventLoop.scheduleTask(in: .milliseconds(500)) { [weak self] in
+            guard let self else { return }
+            abandonmentCheck = nil
+            let commands: [UInt64] = waiting.numbers.filter { self.waiting[$0]?.isCommand == true }
+            guard !commands.isEmpty, !isClosed else { return }
+            scheduleAbandonmentCheck()
+            let abandoned: [UInt64] = commands.filter { self.waiting[$0]?.caller?.isOver == true }
+            guard !abandoned.isEmpty else { return }
+            submit(.abandon(tokens: abandoned))
+            flush()
+        }
     }
 
     /// The callers whose requests the service has not answered yet.
@@ -92,7 +112,7 @@ package final class EndpointShell: @unchecked Sendable {
 
     /// Hands an answer to who waits for it.
     package func answer(_ token: UInt64, _ answer: Result<ServiceAnswer, ServiceError>) {
-        guard let (caller, tag) = waiting.remove(token) else {
+        guard let (caller, tag, _) = waiting.remove(token) else {
             preconditionFailure("the service answered token \(token), which nobody waits for")
         }
         guard let caller, !caller.isOver else { return }

@@ -12,9 +12,9 @@ import Testing
         desk.put("a")
         try desk.write()
         let write = StagingQueue.Request(
-            payload: Payload([1]), source: .client(ClientToken(port: 1, token: 1)), begun: desk.now)
+            Payload([1]), from: .client(ClientToken(port: 1, token: 1)), isLarge: false, at: desk.now)
         let damages: [(inout MemberCore) -> Void] = [
-            { $0.staging.queue.add(write, isLarge: false) },
+            { $0.staging.queue.add(write) },
             { $0.staging.queue.announcement = 1 },
             { $0.storage.renewal.note(stored: Slot(99)) },
             { $0.leadership.become(ProcessID(2), at: .zero) },

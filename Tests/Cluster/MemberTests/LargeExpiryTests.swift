@@ -27,34 +27,44 @@ import Testing
         #expect(desk.member.glance.stagingAttempt == nil && desk.member.staging.queue.count == 0)
     }
 
-    @Test("leaves other ZooKeeper sessions the time in which they could not be resumed")
+    @Test("spares the ZooKeeper sessions that are renewed meanwhile, and no others")
     func otherSessions() throws {
         var desk = try MemberDesk()
         desk.keysPerLease = SizeProbe.largeRows
-        for milliseconds: Int64 in [2000, 6000] {
+        for milliseconds: Int64 in [2000, 6000, 6000] {
             desk.ask(.command(TreeCommand.openSession(milliseconds: milliseconds, password: []).command))
         }
         try desk.write()
-        for _ in 0..<3 { try beat(after: .seconds(4), at: &desk) }
+        let alive: LeaseID = try desk.store.read {
+            let tree = TreeReader($0)
+            return try #require(try tree.sessions().last.flatMap(tree.session)).lease
+        }
+        for _ in 0..<3 {
+            try beat(after: .seconds(4), at: &desk)
+            desk.ask(.renewLeases([alive]))
+        }
+        desk.keysPerLease = 0
         desk.tell(.prepared(nil, attempt: try #require(desk.member.glance.stagingAttempt)))
         try desk.write()
-        try beat(after: .seconds(2), at: &desk)
-        #expect(desk.member.glance.leases == 1 && desk.member.staging.queue.count == 0)
-        try beat(after: .seconds(5), at: &desk)
-        #expect(desk.member.staging.queue.count == 1)
+        #expect(try desk.store.read { try LedgerReader($0).allLeases() }.map(\.id) == [alive])
     }
 
-    @Test("does not count the time of a command that runs in place")
+    @Test("goes on during a long command, but not for a lease whose renewal waits for that command")
     func longCommand() throws {
         var desk = try MemberDesk()
-        desk.ask(.command(LedgerCommand.grantLease(LeaseID(1), seconds: 4).command))
+        for id: Int64 in [1, 2] {
+            desk.ask(.command(LedgerCommand.grantLease(LeaseID(id), seconds: 4).command))
+        }
         try desk.write()
+        desk.put("long")
         desk.tell(.batchLeft)
-        for _ in 0..<10 { try beat(after: .seconds(1), at: &desk) }
+        desk.ask(.renewLease(LeaseID(2)), token: 2)
+        for _ in 0..<6 { try beat(after: .seconds(1), at: &desk) }
+        #expect(!desk.answers.contains { $0.token == 2 })
         desk.tell(.batchReturned)
-        for _ in 0..<2 { try beat(after: .seconds(1), at: &desk) }
-        #expect(desk.member.glance.leases == 1)
-        for _ in 0..<3 { try beat(after: .seconds(1), at: &desk) }
+        try desk.write()
+        #expect(try desk.store.read { try LedgerReader($0).allLeases() }.map(\.id) == [LeaseID(2)])
+        for _ in 0..<5 { try beat(after: .seconds(1), at: &desk) }
         #expect(desk.member.glance.leases == 0)
     }
 

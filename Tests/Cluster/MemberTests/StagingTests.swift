@@ -45,7 +45,7 @@ import Testing
         desk.answers.filter { (try? $0.result.get()) != nil }.map(\.token)
     }
 
-    @Test("serves reads and other APIs, and lets writes of the same API go before the next large command")
+    @Test("serves reads and other APIs, and keeps the order of one API's commands")
     func order() throws {
         var desk = try leader()
         try delete(token: 1, at: &desk)
@@ -58,7 +58,56 @@ import Testing
         #expect(succeeded(desk) == [4, 5])
         try finishAttempt(at: &desk)
         try finishAttempt(at: &desk)
-        #expect(succeeded(desk) == [4, 5, 1, 3, 2])
+        #expect(succeeded(desk) == [4, 5, 1, 2, 3])
+    }
+
+    @Test("is not overtaken by a write that arrives before its announcement is applied")
+    func earlyWrite() throws {
+        var desk = try leader()
+        desk.tell(.largeCommandRequested(deletion, by: ClientToken(port: 1, token: 1)))
+        desk.put("a", token: 2)
+        try desk.write()
+        #expect(desk.answers.isEmpty)
+        try finishAttempt(at: &desk)
+        #expect(succeeded(desk) == [1, 2])
+    }
+
+    @Test("drops a late command whose client has gone, unless the members are preparing it")
+    func abandonment() throws {
+        var desk = try leader()
+        for token: UInt64 in [1, 2] { try delete(token: token, at: &desk) }
+        desk.ask(.abandon(tokens: [1, 2]), token: 7)
+        try wait(.seconds(8), at: &desk)
+        desk.put("a", token: 3)
+        desk.tell(.requested(.abandon(tokens: [2]), by: ClientToken(port: 2, token: 8)))
+        desk.ask(.abandon(tokens: [1, 2, 3]), token: 9)
+        try finishAttempt(at: &desk)
+        #expect(desk.answers.map(\.token) == [7, 8, 2, 9, 1, 3] && succeeded(desk) == [7, 8, 9, 1, 3])
+        #expect(desk.member.glance.stagingAttempt == nil)
+    }
+
+    @Test("lets a renewal overtake a large command that waits for another API")
+    func renewal() throws {
+        var desk = try leader()
+        try delete(token: 1, at: &desk)
+        let tree = EntryPayload.encode(CatalogCommand.key(.deleteTree([]), fence: nil).command)
+        desk.tell(.largeCommandRequested(tree, by: ClientToken(port: 1, token: 2)))
+        desk.ask(.command(CatalogCommand.endSession(UniqueID(high: 1, low: 1)).command), token: 3)
+        desk.ask(.command(CatalogCommand.renewSession(UniqueID(high: 1, low: 1)).command), token: 4)
+        try desk.write()
+        #expect(succeeded(desk) == [4])
+    }
+
+    @Test("does not announce a command that a member would not understand")
+    func notUnderstood() throws {
+        var desk = try leader(learner: .base)
+        let command: Command = CatalogCommand.key(.deleteTree([]), fence: nil).command.requiring([
+            .responseFits
+        ])
+        desk.tell(.largeCommandRequested(EntryPayload.encode(command), by: ClientToken(port: 1, token: 1)))
+        try desk.write()
+        #expect(
+            desk.answers.count == 1 && succeeded(desk).isEmpty && desk.member.glance.stagingAttempt == nil)
     }
 
     @Test("reports its outcome after a minute, but does not propose a write that has waited so long")
@@ -87,8 +136,12 @@ import Testing
     @Test("proposes the held writes while it still executes the chosen command in place")
     func inPlace() throws {
         var desk = try leader()
-        try delete(token: 1, at: &desk)
+        // As if another member had announced it.
+        desk.tell(.reached([ProcessID(1)]))
+        desk.member.propose(StagingCommand.announce(deletion.withUnsafeBytes { [UInt8]($0) }), .staging)
+        try desk.write()
         desk.put("a", token: 2)
+        #expect(desk.member.staging.queue.count == 1)
         desk.member.propose(
             try EntryPayload.withCommand(in: deletion) {
                 Command(space: $2, version: $1, payload: [UInt8]($0))
@@ -96,7 +149,7 @@ import Testing
         desk.tell(.gathered)
         desk.tell(.batchLeft)
         desk.beat()
-        #expect(desk.member.staging.queue.count == 1 && desk.answers.isEmpty)
+        #expect(desk.member.staging.queue.count == 0 && desk.answers.isEmpty)
     }
 
     @Test("archives it with the time of its proposal")

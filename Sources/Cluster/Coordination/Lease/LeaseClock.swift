@@ -88,31 +88,17 @@ public struct LeaseClock: Sendable {
         return expired
     }
 
-    package mutating func postponeExpiry(at now: Instant, by span: TimeSpan, of isHeld: (LeaseID) -> Bool) {
+    package mutating func postponeExpiry(at now: Instant, of isHeld: (LeaseID) -> Bool) {
         var others: [Due] = []
         while let (first, _) = due.first, first.at <= now {
             if isHeld(first.lease), !isEnding(first.lease) {
-                setDeadline(of: first.lease, to: now + span)
+                setDeadline(of: first.lease, to: now + .seconds(1))
             } else {
                 due.remove(first)
                 others.append(first)
             }
         }
         for other in others { due[other] = true }
-    }
-
-    /// Gives the leases of `space`, or all, back the time in which they could not be renewed, up to their full time.
-    package mutating func extendLeases(of space: SpaceID?, by lost: TimeSpan, now: Instant) {
-        var extended: [(LeaseID, Instant)] = []
-        leases.visit { id, lease in
-            guard space == nil || id.space == space, lease.proposeAgain == nil,
-                let deadline: Instant = lease.deadline
-            else {
-                return
-            }
-            extended.append((id, max(deadline, min(deadline + lost, now + id.lifetime(for: lease.span)))))
-        }
-        for (id, deadline) in extended { setDeadline(of: id, to: deadline) }
     }
 
     /// When `expired` has something to say next; nil while not leading or when there is no lease.

@@ -5,6 +5,9 @@ import Coordination
 ///
 /// A question that cannot be answered now is kept, until its time is over: while no leader is known, while the leader
 /// is not sure of itself, and while an answer from it may have been lost. Asking twice does no harm.
+///
+/// A renewal counts from its arrival at the leader until its answer. The answer may have to wait for the store, but a slow
+/// store thus ends no lease whose holder is alive, and prolongs no other.
 public struct LeaseKeeper<Client: Sendable>: Sendable {
     public enum Asker: Sendable {
         case client(Client)
@@ -85,21 +88,22 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
         guard case .here(let authority) = leader, authority.hasRecentQuorum, let due = clock.nextDeadline,
             due <= now
         else { return [] }
+        var waiting: [Request] = held
+        catchingUp.visit { waiting.append($1) }
+        for request: Request in waiting { record(request.question, now: now) }
         return clock.expired(now: now, limit: 1000, retryAfter: .seconds(3))
     }
 
     /// Whether `takeExpired` has returned the lease since this member last became the leader.
     func isEnding(_ lease: LeaseID) -> Bool { clock.isEnding(lease) }
 
-    /// Gives each of the named leases that much longer if its time is over.
-    package mutating func postponeExpiry(
-        at now: Instant, by span: TimeSpan = .seconds(1), of isHeld: (LeaseID) -> Bool
-    ) {
-        clock.postponeExpiry(at: now, by: span, of: isHeld)
+    /// Gives each of the named leases another second if its time is over.
+    package mutating func postponeExpiry(at now: Instant, of isHeld: (LeaseID) -> Bool) {
+        clock.postponeExpiry(at: now, of: isHeld)
     }
 
-    mutating func extendLeases(of space: SpaceID? = nil, by lost: TimeSpan, now: Instant) {
-        clock.extendLeases(of: space, by: lost, now: now)
+    private mutating func record(_ question: LeaseQuestion, now: Instant) {
+        if case .renew(let lease) = question { clock.renew(lease, now: now) }
     }
 
     // MARK: questions
@@ -190,8 +194,11 @@ public struct LeaseKeeper<Client: Sendable>: Sendable {
                 on: request.question, isCaughtUp: request.isCaughtUp, by: &clock, now: now)
             switch verdict {
             case .answer(let answer): end(request, answer, &outputs)
-            case .hold: held.append(request)
+            case .hold:
+                record(request.question, now: now)
+                held.append(request)
             case .catchUp:
+                record(request.question, now: now)
                 let number = takeNumber()
                 catchingUp[number] = request
                 outputs.append(.catchUp(number))

@@ -1,11 +1,9 @@
 import Automata
 import Coordination
 
-// Keeps the expiry of leases with many keys from holding up other commands, and long commands from making leases expire.
+// Keeps the expiry of leases with many keys from holding up other commands.
 // A lease can no longer be renewed while it waits in the `ExpiryQueue`.
 extension MemberCore {
-    private static let longBatch: TimeSpan = .milliseconds(500)
-
     /// Call this when `glance.areExpiriesDue`.
     ///
     /// - Parameter countKeys: returns the number of a lease's keys, or `limit` if it has at least so many.
@@ -21,23 +19,10 @@ extension MemberCore {
         }
         for lease: LeaseID in round.large where mayExpire(lease) {
             let payload: Payload = EntryPayload.encode(LedgerCommand.expiries(of: [lease])[0])
-            staging.queue.add(.init(payload: payload, source: .expiry(lease), begun: now), isLarge: true)
+            staging.queue.add(.init(payload, from: .expiry(lease), isLarge: true, at: now))
         }
         advanceStaging(&outputs)
         proposeGathered(&outputs)
-    }
-
-    /// Renewals wait until the leader has applied its log, so the time of a long command must not count against any lease.
-    ///
-    /// - Returns: whether such a command is running.
-    mutating func pauseLeasesDuringLongBatch() -> Bool {
-        if let (after, since) = storage.runningBatch {
-            let isLong: Bool = since + Self.longBatch <= now
-            if isBatchAway, after == applier.applied { return isLong }
-            if isLong, isLeading { leases.extendLeases(by: now.since(since), now: now) }
-        }
-        storage.runningBatch = isBatchAway ? (applier.applied, now) : nil
-        return false
     }
 
     /// Whether the decision to end the lease still holds. Every change of leader takes it back, because another

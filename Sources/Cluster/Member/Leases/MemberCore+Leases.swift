@@ -63,17 +63,10 @@ extension MemberCore {
     }
 
     mutating func expireLeases(_ outputs: inout [MemberOutput]) {
-        guard !pauseLeasesDuringLongBatch(), !storage.space.isLogFull, !applier.ledger.migration.isReadOnly
-        else {
-            return
-        }
+        guard !storage.space.isLogFull, !applier.ledger.migration.isReadOnly else { return }
         if applier.ledger.migration.importedSpace != nil || !applier.ledger.migration.heldLeases.isEmpty {
             let migration: MigrationState = applier.ledger.migration
             leases.postponeExpiry(at: now, of: migration.holds)
-        }
-        if let held: SpaceID = staging.heldAccount {
-            // They are due again as soon as the staged command has been proposed.
-            leases.postponeExpiry(at: now, by: TimeSpan(nanoseconds: 1)) { $0.space == held }
         }
         for lease: LeaseID in leases.takeExpired(leaseLeader, now: now) where !staging.queue.isExpiring(lease)
         {

@@ -34,6 +34,9 @@ extension MemberCore {
         case .moveLeader(let target): onMoveLeader(target, client, &outputs)
         case .changeMembers(let change): onChangeMembers(ConfigurationChange(change), client, &outputs)
         case .compactionFinished(let revision): storage.compaction.add(revision, client)
+        case .abandon(let tokens):
+            dropLateCommands(tokens, of: client.port, &outputs)
+            outputs.append(.answer(client, .success(.done)))
         case .defragment: onDefragment(client, &outputs)
         }
     }
@@ -44,16 +47,12 @@ extension MemberCore {
         guard isWithinPendingLimits(payload) else {
             return outputs.append(.answer(client, .failure(.tooManyRequests)))
         }
-        onAdmittedCommand(payload, client, &outputs)
+        if !holdBack(payload, of: client) { onAdmittedCommand(payload, client, &outputs) }
     }
 
     mutating func onAdmittedCommand(
         _ payload: Payload, _ client: ClientToken, _ outputs: inout [MemberOutput]
     ) {
-        if let held: SpaceID = staging.heldAccount, (try? Ledger.account(of: payload)) == held {
-            return staging.queue.add(
-                .init(payload: payload, source: .client(client), begun: now), isLarge: false)
-        }
         guard payload.count <= settings.limits.commandBytes else {
             return outputs.append(.answer(client, .failure(.commandTooLarge)))
         }
@@ -71,6 +70,8 @@ extension MemberCore {
             }
         }
         guard let (command, namesUser) = OriginEnvelope.unwrap(payload), namesUser else {
+            // It may name a user too, and must not overtake that user's earlier commands.
+            if !outgoing.unlisted.isEmpty, EntryPayload.hasPreconditions(payload) { proposeUnlisted() }
             return propose(payload, .client(client))
         }
         outgoing.addUnlisted(command, wrappedIn: payload, of: client)
@@ -234,8 +235,8 @@ extension MemberCore {
             end(read, timeoutError(begun: read.begun, isDoubtful: false), &outputs)
         }
         // A write that was proposed long after its client gave up could overwrite that client's next one.
-        let held: [ClientToken] = staging.queue.takeHeld { [now, settings] in
-            $0.begun + settings.limits.requestTimeout < now
+        let held: [ClientToken] = staging.queue.take { [now, settings] in
+            !$0.isLarge && $0.begun + settings.limits.requestTimeout < now
         }.compactMap(\.client)
         for client in revisionWaiters.takeLate(at: now) + transfer.removeLate(at: now) + held {
             outputs.append(.answer(client, .failure(.timedOut)))

@@ -12,7 +12,31 @@ extension MemberCore {
         guard isWithinPendingLimits(payload), announcement(of: payload) != nil else {
             return step(.requested(.command(payload), by: client), at: now, into: &outputs)
         }
-        staging.queue.add(.init(payload: payload, source: .client(client), begun: now), isLarge: true)
+        staging.queue.add(.init(payload, from: .client(client), isLarge: true, at: now))
+        advanceStaging(&outputs)
+    }
+
+    /// Queues a command that would conflict with the staged one, or overtake an earlier one. Returns false for any other.
+    mutating func holdBack(_ payload: Payload, of client: ClientToken) -> Bool {
+        guard staging.heldAccount != nil || staging.queue.count > 0,
+            let account: SpaceID = try? Ledger.account(of: payload),
+            account == staging.heldAccount || staging.queue.holds(account) && !Ledger.isRenewal(payload)
+        else { return false }
+        staging.queue.add(.init(payload, from: .client(client), isLarge: false, at: now))
+        return true
+    }
+
+    /// A command waits for the request timeout even without its client, who need not wait for the response. A large one may
+    /// wait longer, but only while its client does.
+    mutating func dropLateCommands(_ tokens: [UInt64], of port: UInt64, _ outputs: inout [MemberOutput]) {
+        let dropped: [StagingQueue.Request] = staging.queue.take {
+            [now, settings] (request: StagingQueue.Request) in
+            request.begun + settings.limits.requestTimeout < now
+                && request.client.map { $0.port == port && tokens.contains($0.token) } == true
+        }
+        for client: ClientToken in dropped.compactMap(\.client) {
+            outputs.append(.answer(client, .failure(.timedOut)))
+        }
         advanceStaging(&outputs)
     }
 
@@ -31,24 +55,17 @@ extension MemberCore {
         guard applier.staged != nil || staging.progress != nil || staging.queue.count > 0 else {
             return
         }
-        let (accountBefore, heldSince): (SpaceID?, Instant?) = (staging.heldAccount, staging.progress?.begun)
+        let accountBefore: SpaceID? = staging.heldAccount
         if !isBatchAway { followStaged(&outputs) }
         // The others go on, so the sessions of our clients must not wait until we have applied it.
         if applier.hasQueuedStaged { staging.progress?.isProposed = true }
         if let number: UInt64 = staging.queue.announcement, proposals[number] == nil, !isOwnStaged {
             // If another member's announcement has replaced ours, we announce again later.
             staging.queue.announcement = nil
-            if applier.staged == nil { submit(staging.queue.takeFirstLarge(), &outputs) }
+            if applier.staged == nil { submitCurrent(&outputs) }
         }
-        if staging.heldAccount != accountBefore {
-            // A ZooKeeper client needs a write to resume its session, whereas etcd's renewals have gone on.
-            if isLeading, let accountBefore, let heldSince, accountBefore != .unmarked {
-                leases.extendLeases(of: accountBefore, by: now.since(heldSince), now: now)
-            }
-            for request: StagingQueue.Request in staging.queue.takeHeld() { submit(request, &outputs) }
-            expireLeases(&outputs)
-        }
-        announceNext(&outputs)
+        if staging.heldAccount != accountBefore { expireLeases(&outputs) }
+        advanceQueue(&outputs)
         proposeGathered(&outputs)
     }
 
@@ -78,28 +95,37 @@ extension MemberCore {
         if applier.prepared != nil, staged.revision > applier.ledger.revision + 1 {
             propose(StagingCommand.skip(to: staged.revision - 1), .staging)
         }
-        submit(staging.queue.takeFirstLarge(), &outputs)
+        submitCurrent(&outputs)
         proposeGathered(&outputs)
     }
 
-    private mutating func announceNext(_ outputs: inout [MemberOutput]) {
-        while applier.staged == nil, staging.queue.announcement == nil, let next = staging.queue.large.first {
+    /// Proposes the small commands that need wait no longer, and announces the next large one.
+    private mutating func advanceQueue(_ outputs: inout [MemberOutput]) {
+        while true {
+            for request: StagingQueue.Request in staging.queue.takeReady(except: staging.heldAccount) {
+                submit(request, &outputs)
+            }
+            guard applier.staged == nil, staging.queue.announcement == nil,
+                let next: StagingQueue.Request = staging.queue.chooseCurrent()
+            else { return }
             if case .expiry(let lease) = next.source, !mayExpire(lease) {
-                _ = staging.queue.takeFirstLarge()
-                continue
+                _ = staging.queue.takeCurrent()
+            } else if let announcement: Command = announcement(of: next.payload) {
+                staging.queue.announcement = proposals.numbers.upperBound
+                return propose(announcement, .staging)
+            } else {
+                submitCurrent(&outputs)
             }
-            guard let announcement: Command = announcement(of: next.payload) else {
-                submit(staging.queue.takeFirstLarge(), &outputs)
-                continue
-            }
-            staging.queue.announcement = proposals.numbers.upperBound
-            propose(announcement, .staging)
         }
+    }
+
+    private mutating func submitCurrent(_ outputs: inout [MemberOutput]) {
+        if let request: StagingQueue.Request = staging.queue.takeCurrent() { submit(request, &outputs) }
     }
 
     /// Nil if the command cannot be staged now.
     private func announcement(of payload: Payload) -> Command? {
-        guard isServing, applier.ledger.allowsStaging,
+        guard isServing, applier.ledger.allowsStaging, isUnderstoodByAll(payload),
             !(storage.space.isWanting && takesRoom(payload)),
             payload.count <= settings.limits.commandBytes / 2
         else { return nil }
@@ -111,9 +137,10 @@ extension MemberCore {
         case .client(let client):
             // A restore to a point in time needs the time at which the command is proposed.
             let payload: Payload = OriginEnvelope.delay(request.payload, by: now.since(request.begun))
-            guard isServing else {
-                return step(.requested(.command(payload), by: client), at: now, into: &outputs)
-            }
+            let refusal: ServiceError? =
+                hasLogConflict
+                ? .corrupt : participation == .withdrawn ? .noLeader : isStopping ? .stopped : nil
+            if let refusal { return outputs.append(.answer(client, .failure(refusal))) }
             onAdmittedCommand(payload, client, &outputs)
         case .expiry(let lease) where mayExpire(lease):
             propose(LedgerCommand.expiries(of: [lease])[0], .expireLeases)

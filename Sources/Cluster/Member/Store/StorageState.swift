@@ -10,8 +10,6 @@ struct StorageState: Sendable {
     var compaction: CompactionState
     /// An fsync has failed. Nothing is read or written until another store has replaced this one.
     var isSuspended: Bool = false
-    /// The batch that the last search for expired leases found on the apply thread.
-    var runningBatch: (after: Slot, since: Instant)?
 
     init(stored: Slot, _ autoCompaction: AutoCompaction, now: Instant) {
         durablePoint = DurablePoint(now: now)
