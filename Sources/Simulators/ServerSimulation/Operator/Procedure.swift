@@ -27,7 +27,7 @@ enum Procedure: String, CaseIterable, Sendable {
     case lateEvent = "late-event"
     case abortedRequests = "aborted-requests"
     case slowNetwork = "slow-network"
-    case revert, drill
+    case revert, drill, revocation
     case startOver = "start-over"
 
     var losesData: Bool {
@@ -93,6 +93,7 @@ extension Site {
         case .revert: await revertMachine()
         case .drill: await rehearseRecovery()
         case .startOver: await startOver()
+        case .revocation: await revokePermissions()
         }
     }
 }

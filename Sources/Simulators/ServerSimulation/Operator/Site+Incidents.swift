@@ -161,11 +161,14 @@ extension Site {
             ? .seconds(World.random.element([1, 2, 4])) : World.span(milliseconds: 300...1500)
         faults.cutOff(client.machine, from: servers, for: partition, isOneWay: false)
         faults.cutOff(client.machine, from: servers, for: longOutage, isOneWay: true)
-        guard World.oneIn(3),
+        guard World.random.coin(),
             let server: ServerUnit = servers.first(where: { $0.machine === client.latestServer })
         else { return }
-        // The kernel keeps retransmitting for a server that has closed the connection and exited.
+        // The kernel keeps retransmitting for a server that has frozen, or has closed the connection and exited.
         await World.wait(World.span(milliseconds: 0...1000))
+        if plan.clientAPIs == [.zookeeper], World.random.coin() {
+            return faults.inject(.freeze, at: server, in: self, for: longOutage)
+        }
         await server.terminate()
         server.start()
     }

@@ -45,12 +45,16 @@ import Automata
             procedures.contains(.catchUp) || World.oneIn(3) != procedures.contains(.powerFailure)
         walSegmentBytes = World.oneIn(3) != (trimsOften || procedures.contains(.fullDisk)) ? 8192 : nil
         trimsWAL = trimsOften && walSegmentBytes != nil
-        clientAPIs = Array(World.random.shuffled(World.settings.apis).prefix(World.oneIn(4) ? 2 : 1))
         let needsAllAPIs: Bool = procedures.contains(.keptRevisions) || procedures.contains(.largeDeletion)
-        servedAPIs = World.oneIn(4) || needsAllAPIs ? API.allCases : clientAPIs
         // Once one API is secured, a standby and the other APIs' maintenance calls would need credentials.
-        hasConsulACLs =
-            servedAPIs == [.consul] && procedures.contains(.requests) && !procedures.contains(.standby)
+        let allowsACLs: Bool = !needsAllAPIs && !procedures.contains(.standby)
+        let revokes: Bool =
+            allowsACLs && procedures.contains(.revocation) && World.settings.apis.contains(.consul)
+        clientAPIs =
+            revokes
+            ? [.consul] : Array(World.random.shuffled(World.settings.apis).prefix(World.oneIn(4) ? 2 : 1))
+        servedAPIs = !revokes && World.oneIn(4) || needsAllAPIs ? API.allCases : clientAPIs
+        hasConsulACLs = revokes || allowsACLs && servedAPIs == [.consul] && procedures.contains(.requests)
         // A standby would also need credentials to copy a znode with an ACL.
         hasZnodeACLs = !procedures.contains(.standby)
         toleratesTornWrites = !procedures.contains(where: \.losesData)
