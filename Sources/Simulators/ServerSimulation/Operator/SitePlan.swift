@@ -62,9 +62,10 @@ import Automata
         let repeatsRevisions: Bool = procedures.contains(.keptRevisions) || procedures.contains(.startOver)
         archives = procedures.contains(.restore) && !repeatsRevisions && !World.oneIn(4)
         if procedures.contains(.deadVoter) { flags.append("--cluster-size=\(size)") }
-        if hasConsulACLs {
-            flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"]
-            // A secured cluster lets no server join without credentials.
+        if hasConsulACLs { flags += ["--consul-acl=allow", "--consul-acl-token=\(Self.consulToken)"] }
+        // A cluster with ACLs lets no server join without credentials. ZooKeeper's script leaves a restricted znode.
+        if hasConsulACLs || hasZnodeACLs && servedAPIs.contains(.zookeeper) && procedures.contains(.requests)
+        {
             flags.append("--peer-secret-file=../\(RunDirectory.peerSecret)")
         }
         if servedAPIs.contains(.etcd) { flags.append("--bcrypt-cost=4") }
