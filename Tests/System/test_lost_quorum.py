@@ -254,7 +254,7 @@ def test_the_kernel_of_a_frozen_member_does_not_retransmit_a_lost_watch_event(cl
         holder.connection.receive(holder.seconds)
 
 
-@pytest.mark.parametrize(("count", "size"), [(20, 50_000), (2000, 500)], ids=["large responses", "many requests"])
+@pytest.mark.parametrize(("count", "size"), [(100, 100_000), (3000, 4000)], ids=["large responses", "many requests"])
 def test_a_holder_that_reads_slowly_keeps_its_session(cluster, count, size):
     leader, follower, _ = cluster.roles(60)
     data, holder = ZnodeLock(leader, f"/data-{size}", 40), ZnodeLock(follower, f"/slow-{size}", 4)
@@ -264,7 +264,8 @@ def test_a_holder_that_reads_slowly_keeps_its_session(cluster, count, size):
     began, pings, received = time.monotonic(), 0, 0
     while received < count:
         received += connection.receive().xid != PING_XID
-        time.sleep(max(0, began + received * size / 100_000 - time.monotonic()))
+        # It reads 100 kB/s for two session timeouts, and then the rest at once.
+        time.sleep(max(0, began + min(received * size / 100_000, 2 * holder.seconds) - time.monotonic()))
         if time.monotonic() > began + pings:
             connection.write(connection.request("ping", ())[1])
             pings += 1

@@ -13,15 +13,21 @@ peer mTLS and once without. Afterward a server without peer credentials must be 
 
 The upgrade is then repeated with each API secured in turn. After each step, every member must take writes to all four APIs
 and compact etcd's history, and an open API must keep the space that it had.
+
+Finally, a cluster with Consul's ACLs is downgraded and upgraded again while all members take writes.
 """
 
+import contextlib
+import http.client
 import os
 import threading
 
 import pytest
 from harness import options
+from harness.admin import admin
 from harness.api_writes import MIXES, QUOTA_BYTES, APIWrites
 from harness.certificates import Authority
+from harness.consul import Agents, Client
 from harness.etcdctl import hash_of_all
 from harness.gateway import GatewayError
 from harness.put_load import Load, verify
@@ -161,3 +167,42 @@ def test_every_member_serves_all_apis_after_each_step(authority, mix):
                 writes.compact(member)
         writes.fill(first, QUOTA_BYTES * 0.6)
         writes.verify(cluster.members[-1])
+
+
+def test_a_downgrade_under_writes_with_acls_loses_nothing():
+    stopping, written = threading.Event(), []
+
+    def write(client):
+        number = 0
+        while not stopping.wait(0.005):
+            number += 1
+            with contextlib.suppress(OSError, http.client.HTTPException):
+                if client.ask("PUT", f"kv/{client.port}/{number}", "x", timeout=5)[0] == 200:
+                    written.append((client.port, number))
+
+    def await_writes(clients):
+        start = len(written)
+        until(60, lambda: {port for port, _ in written[start:]} == {client.port for client in clients}, "a member takes no writes")
+
+    with Agents(3, "--consul-acl=deny", f"--consul-acl-token={CONSUL_TOKEN}") as cluster:
+        clients = [Client(cluster.of(member).port, CONSUL_TOKEN) for member in cluster.members]
+        writers = [threading.Thread(target=write, args=[client], daemon=True) for client in clients]
+        for writer in writers:
+            writer.start()
+        try:
+            await_writes(clients)
+            admin(cluster.members[0], "settings", "set", "downgrade-target", "0.5")
+            for binary in [EARLIER, None]:
+                for member in cluster.members:
+                    assert member.stop() == 0, member.log_tail()
+                    member.binary = binary
+                    member.start()
+                    await_writes(clients)
+            admin(cluster.members[0], "settings", "reset", "downgrade-target")
+            await_writes(clients)
+        finally:
+            stopping.set()
+            for writer in writers:
+                writer.join()
+        for client in clients:
+            assert {f"{port}/{number}" for port, number in written} <= set(client.get("kv/?keys"))
