@@ -12,7 +12,7 @@ final class ScratchFile: ScratchMemory {
         guard descriptor >= 0 else { return nil }
         defer { close(descriptor) }
         var disk = statvfs()
-        // A write to a page for which the disk has no room would end the process.
+        // On a full disk, a write to a page that is not allocated yet would end the process.
         guard fstatvfs(descriptor, &disk) == 0, disk.f_bavail * disk.f_frsize >= count + spareBytes,
             clmdb_set_room_aside(descriptor, 0, count) == 0, ftruncate(descriptor, count) == 0,
             let start: UnsafeMutableRawPointer = mmap(

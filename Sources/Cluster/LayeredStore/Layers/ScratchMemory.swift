@@ -8,7 +8,7 @@ package protocol ScratchMemory: AnyObject {
 package struct ScratchSpace: Sendable {
     /// What one transaction may write to one table on the heap. An ordinary batch of commands stays below it.
     package var heapBytes: Int = 64 << 20
-    /// Returns page-aligned memory, or nil if the disk has no room for it beside the flush of `total` bytes.
+    /// Returns page-aligned memory, or nil if too little disk space would stay free to flush `total` bytes.
     let allocate: @Sendable (_ bytes: Int, _ total: Int) -> (any ScratchMemory)?
 
     package init(allocate: @escaping @Sendable (_ bytes: Int, _ total: Int) -> (any ScratchMemory)?) {

@@ -22,7 +22,7 @@ extension ClientConnection {
     /// For the output of `endAfterOutput`.
     private static let farewellTime: TimeSpan = .milliseconds(250)
 
-    /// The client has made room for more of a long output. That counts as a ping, because its pings may be stuck behind
+    /// The client has read a part of a long output. That counts as a ping, because its pings may be stuck behind
     /// requests that the member does not read yet.
     func onOutputTaken() {
         guard isOpen else { return }
